@@ -18,7 +18,7 @@ def any_poll(draw: st.DrawFn) -> Poll:
     node = draw(st.sampled_from(NODES))
     sent = draw(st.integers(0, 60)) / 10
     answered = sent + draw(st.integers(0, 8)) / 10
-    kind = draw(st.sampled_from([PollKind.ANSWER] * 6 + list(PollKind)))
+    kind = draw(st.sampled_from([PollKind.ANSWER] * 6 + [kind for kind in PollKind if kind is not PollKind.NOT_SENT]))
     if kind is not PollKind.ANSWER:
         return Poll(node, sent, answered, kind, detail="x")
     role = draw(st.sampled_from(["leader", "follower"]))

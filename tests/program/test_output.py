@@ -55,7 +55,7 @@ def test_a_stream_that_is_closed_or_left_ends_nothing(redirection: str, url: str
     ended = shell(redirection, url, tmp_path)
     assert ended.returncode == 0, ended.stderr
     assert "Traceback" not in ended.stderr
-    assert ("tier small" in ended.stdout) == (">&-" not in redirection or redirection == "2>&-")
+    assert (" req/s, p99 " in ended.stdout) == (">&-" not in redirection or redirection == "2>&-")
     assert_cleaned(url)
 
 
@@ -81,7 +81,7 @@ def test_a_scenario_without_any_success_is_exit_1(url: str, tmp_path: Path) -> N
         started.process.kill()
     table = started.output.read_text()
     assert "(100 %)" in table
-    assert "answered 404" in (tmp_path / "results" / "small-read-10u_failures.csv").read_text()
+    assert "404 from :" in (tmp_path / "results" / "small-read-10u_failures.csv").read_text()
     assert_cleaned(url)
 
 

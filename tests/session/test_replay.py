@@ -14,6 +14,7 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.replay import REFUSED, SPEEDS, RecordedEvents, ReplayClock, ReplaySession
+from confman_tui.settings.volume import Volume
 from tests.support.event_files import record
 from tests.support.screen_story import START, election_run
 
@@ -112,6 +113,7 @@ def test_the_clock_has_no_other_speeds() -> None:
 
 _QUIET = {"start", "note_screen_lag", "preview_fault", "quit", "leave_behind", "join"}
 _ARGUMENTS: dict[str, tuple[Any, ...]] = {
+    "seed_after_all": (Volume(1, 1),),
     "run_scenarios": (["write-10u"],),
     "choose_tier": ("large",),
     "override": (1, 2.0),

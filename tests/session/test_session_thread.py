@@ -318,7 +318,7 @@ def test_a_defect_before_the_first_command_leaves_no_caller_waiting(
     def broken(*_: object, **__: object) -> None:
         raise ZeroDivisionError("a defect")
 
-    monkeypatch.setattr("confman_tui.session.session_thread.Session", broken)
+    monkeypatch.setattr("confman_tui.session.session_thread.session_for", broken)
     session, events = session_of(home)
     session.start(events.put)
     until(events, phase(Phase.CLOSED))

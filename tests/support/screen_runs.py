@@ -11,6 +11,7 @@ from hdrh.histogram import HdrHistogram
 
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.load.histogram import encode
+from confman_tui.results.account import outages_by_elections
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.files.series_files import save_series
 from confman_tui.results.files.summary import save_result
@@ -73,7 +74,7 @@ def result(
     outcome = replace(outcome, histogram=histogram(slower), write_histogram=histogram(slower), **latencies, **counts)
     fault = Fault(FaultKind.KILL, screen_story.NODES[0], started + 4.3)
     elections = (screen_story.election(fault, started - 46),) if election else ()
-    return replace(made, outcome=outcome, elections=elections)
+    return replace(made, outcome=outcome, elections=elections, outages=outages_by_elections(elections))
 
 
 def keep(

@@ -59,9 +59,11 @@ class TerminalProgram(StartedProgram):
         self._reader.start()
 
     def _read(self) -> None:
+        readable = select.poll()  # select.select takes no descriptor above 1,023
+        readable.register(self.main, select.POLLIN)
         while self._reading:
             try:
-                if select.select([self.main], [], [], 0.1)[0]:
+                if readable.poll(100):
                     self.written += os.read(self.main, 65536)
             except (OSError, ValueError):
                 return

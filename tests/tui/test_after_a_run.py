@@ -11,6 +11,7 @@ from textual.pilot import Pilot
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.core.errors import EXIT_LOST
+from confman_tui.results.account import outages_by_elections
 from confman_tui.session.events import (
     DrillEnded,
     FaultCaused,
@@ -36,7 +37,8 @@ def ended(name: str = "write-10u") -> ScenarioEnded:
     """The run of the story, with the election in it."""
     result = screen_story.result(name, 10, START + 46, END, failures=12)
     fault = Fault(FaultKind.KILL, screen_story.NODES[0], START + 50.3)
-    return ScenarioEnded(replace(result, elections=(screen_story.election(fault, START),)))
+    elections = (screen_story.election(fault, START),)
+    return ScenarioEnded(replace(result, elections=elections, outages=outages_by_elections(elections)))
 
 
 async def after(board: ScreenUnderTest, seconds: float) -> None:

@@ -110,6 +110,7 @@ def test_reads_and_writes_of_a_mixed_run_apart() -> None:
 
 def test_many_thresholds_read_a_histogram_once(monkeypatch: pytest.MonkeyPatch) -> None:
     decoded = []
+    evaluation._slots.cache_clear()
     monkeypatch.setattr(evaluation, "slots_of", lambda text: decoded.append(text) or slots_of(text))
     result = mixed()
     for percent in range(1, 90):
