@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Literal
 
 from confman_tui.core import errors
+from confman_tui.core.lacking import check_threads, reason_of
 from confman_tui.core.paths import config_file, settle_home
 from confman_tui.core.streams import check_can_show, open_missing_streams, try_print, write_result
 from confman_tui.settings import Resolved, Settings, check_keys, resolve, themes
@@ -33,6 +34,9 @@ from confman_tui.systems import ETCD
 if TYPE_CHECKING:
     from confman_tui.demo.etcd import EtcdCluster
     from confman_tui.demo.supervisor import DemoCluster
+
+_THREADS, _THREADS_OF_CHILD = 16, 3
+"""Threads and processes of a session, and of each worker or demo node."""
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -63,7 +67,10 @@ def main(argv: Sequence[str] | None = None) -> int:
         return error.exit_code
     except KeyboardInterrupt:
         return errors.EXIT_INTERRUPTED
-    except Exception:
+    except Exception as error:
+        if (reason := reason_of(error)).code != errors.EXIT_CRASH:
+            print(f"confman-tui: {reason.text}", file=sys.stderr)
+            return reason.code
         import traceback  # slow to import and rarely needed
 
         traceback.print_exc()
@@ -112,6 +119,7 @@ def _run(resolved: Resolved) -> int:
 
         write_result(results_only(settings.output_dir, as_json=settings.json))
         return errors.EXIT_OK
+    check_threads(_THREADS + _THREADS_OF_CHILD * (settings.workers + settings.demo * settings.demo_nodes))
     if settings.headless or settings.command in (CLEAN, DRILL, SWEEP) or (settings.command == WATCH and settings.json):
         from confman_tui import headless
 

@@ -26,7 +26,7 @@ EXIT_INTERRUPTED = 130
 EXIT_CODES = {
     EXIT_OK: "done",
     EXIT_NO_SUCCESS: "done, but a scenario had no successful request",
-    EXIT_USAGE: "wrong usage or settings",
+    EXIT_USAGE: "wrong usage or settings, or too little room on this machine or in the cluster",
     EXIT_NO_CLUSTER: "no cluster, no leader, or a refused API key; worker: no master",
     EXIT_UNAVAILABLE: "drill: --max-unavailable was broken, or a node did not come back",
     EXIT_LOST: "an acknowledged write was lost or differs for good, or a refused one appeared",

@@ -5,8 +5,11 @@ from __future__ import annotations
 import errno
 import socket
 import ssl
+import threading
 from collections.abc import Iterator
 from enum import StrEnum
+
+from confman_tui.core.errors import EXIT_CRASH, EXIT_USAGE, ExitReason
 
 _MOST_CAUSES = 50
 
@@ -34,6 +37,11 @@ _BY_ERRNO = {
     errno.ENETUNREACH: Lack.NETWORK,
     errno.EACCES: Lack.PERMISSION,
     errno.EPERM: Lack.PERMISSION,
+}
+_LIMITS = {
+    Lack.THREADS: "`ulimit -u`, or the container's limit of processes, by 64 or more",
+    Lack.FILES: "`ulimit -n` to 1024 or more",
+    Lack.MEMORY: "`ulimit -v`, or the container's limit of memory",
 }
 _BY_RESOLVER = {socket.EAI_AGAIN: Lack.NAMES, socket.EAI_MEMORY: Lack.MEMORY}
 
@@ -72,3 +80,26 @@ def chain(error: BaseException) -> Iterator[BaseException]:
         pending += [current.__cause__, current.__context__]
         if isinstance(current, BaseExceptionGroup):
             pending += current.exceptions
+
+
+def check_threads(count: int) -> None:
+    """Raise RuntimeError unless this many further threads or processes are allowed. Some libraries abort the process
+    when they can't start one, which would leave data on the cluster."""
+    over, started = threading.Event(), []
+    try:
+        for _ in range(count):
+            thread = threading.Thread(target=over.wait, daemon=True)
+            thread.start()
+            started.append(thread)
+    finally:
+        over.set()
+        for thread in started:
+            thread.join()
+
+
+def reason_of(error: BaseException) -> ExitReason:
+    """Why an error that nobody expected ends the program: a limit of this machine, or else a defect."""
+    lack = lacking(error)
+    if lack is not None and lack in _LIMITS:
+        return ExitReason(EXIT_USAGE, f"this machine can't run it ({lack}): raise {_LIMITS[lack]}")
+    return ExitReason(EXIT_CRASH, f"a defect of this program: {type(error).__name__}: {error}")

@@ -42,6 +42,8 @@ def stand() -> None:
         signal.signal(number, _end_at_once)
     # If this was ignored, the system would forget how child processes ended.
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+    # The mask is inherited from whichever thread started the program, and says nothing of what its user wants.
+    signal.pthread_sigmask(signal.SIG_SETMASK, ())
 
 
 def _end_at_once(number: int, frame: FrameType | None) -> None:

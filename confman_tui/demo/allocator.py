@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import ctypes
 from collections.abc import Callable
+from contextlib import suppress
 
 TRIM_AFTER_BYTES = 32 * 1024 * 1024
 """The heap is trimmed when the node's data has grown and shrunk by this much in total since the last time …"""
@@ -18,9 +19,8 @@ TRIM_EVERY_S = 3.0
 
 def _glibc_trim() -> None:
     """Return the heap's free pages to the system; does nothing with a C library other than glibc."""
-    trim = getattr(ctypes.CDLL(None), "malloc_trim", None)
-    if trim is not None:
-        trim(0)
+    with suppress(OSError, AttributeError):
+        ctypes.CDLL(None).malloc_trim(0)
 
 
 class HeapTrimmer:

@@ -65,8 +65,9 @@ class Engine:
             if self._thread is not None:
                 return
             self._logs.install()
-            self._thread = threading.Thread(target=self._live, name="load-engine", daemon=True)
-            self._thread.start()
+            thread = threading.Thread(target=self._live, name="load-engine", daemon=True)
+            thread.start()
+            self._thread = thread
         self._up.wait()
 
     def run(

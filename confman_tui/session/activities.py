@@ -16,6 +16,7 @@ from confman_tui.cluster.faults.control import FaultRefusedError
 from confman_tui.cluster.leader_requests import StoppedError
 from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError
+from confman_tui.core.lacking import reason_of
 from confman_tui.session.events import (
     ConfirmationNeeded,
     DeferredRunDropped,
@@ -192,7 +193,7 @@ class Activities:
 
     def _report_defect(self, error: BaseException) -> None:
         self.crash = self.crash or error
-        self._notice(f"a defect of confman-tui: {type(error).__name__}: {error}", Level.ERROR)
+        self._notice(reason_of(error).text, Level.ERROR)
 
     def _notice(self, text: str, level: Level = Level.INFO, calls_for: int = 0) -> None:
         self._sink(NoticeGiven(level, text, now(), calls_for))

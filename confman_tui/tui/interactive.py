@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import errors, signals
+from confman_tui.core.lacking import reason_of
 from confman_tui.load.locust_setup import prepare
 from confman_tui.session.connection import MakeDemo
 from confman_tui.session.session_thread import SessionThread
@@ -99,9 +100,9 @@ def _conclude(app: ConfmanApp, session: SessionThread, *, ended: bool) -> int:
             left = session.leave_behind()
             sys.stderr.write(f"confman-tui: left before everything had ended{'; ' + left if left else ''}\n")
     if session.crash is not None:
-        words = f"a defect of this program: {type(session.crash).__name__}: {session.crash}"
-        sys.stderr.write(f"confman-tui: {words}\n")
-        reasons.add(errors.EXIT_CRASH, words, printed=True)
+        reason = reason_of(session.crash)
+        sys.stderr.write(f"confman-tui: {reason.text}\n")
+        reasons.add(reason.code, reason.text, printed=True)
     return decide(app.state, session.exit_reasons)
 
 

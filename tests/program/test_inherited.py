@@ -26,3 +26,12 @@ def test_ignored_signals_stay_ignored_and_others_variables_decide_nothing(tmp_pa
     assert program.wait_end() == 0, program.said()
     assert "0 lost" in program.output.read_text()
     program.assert_nothing_left()
+
+
+def test_a_signal_that_was_blocked_at_the_start_ends_it(tmp_path):
+    program = StartedProgram(
+        [*HEADLESS_DEMO, "--demo-nodes", "1", "--duration", "1h"], tmp_path, inherit=nohup_and_more
+    )
+    program.wait_said("demo node")
+    program.process.terminate()
+    assert program.wait_end() == 130

@@ -7,8 +7,9 @@ import re
 import signal
 import socket
 from collections.abc import Sequence
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass
+from functools import partial
 
 import psutil
 
@@ -63,19 +64,16 @@ class Listener:
     def send(self, number: signal.Signals) -> bool:
         """Sends a signal if this same process still runs; False if it is gone."""
         try:
-            if hasattr(os, "pidfd_open"):
-                # From here on, the descriptor refers to one process, even if its pid is reused.
-                handle = os.pidfd_open(self.pid)
-                try:
-                    if not self._alive():
-                        return False
-                    signal.pidfd_send_signal(handle, number)
-                finally:
-                    os.close(handle)
-            else:
+            with ExitStack() as opened:
+                send = partial(os.kill, self.pid)
+                with suppress(AttributeError, OSError):  # not every Python, kernel or sandbox has it
+                    # From here on, the descriptor refers to one process, even if its pid is reused.
+                    handle = os.pidfd_open(self.pid)
+                    opened.callback(os.close, handle)
+                    send = partial(signal.pidfd_send_signal, handle)
                 if not self._alive():
                     return False
-                os.kill(self.pid, number)
+                send(number)
         except ProcessLookupError:
             return False
         except PermissionError as error:
@@ -105,6 +103,8 @@ def listening() -> list[tuple[str, int, int | None]]:
         return found
     except psutil.AccessDenied:
         pass  # macOS shows all sockets only to root, but each user's own processes to that user
+    except OSError:
+        return []  # without /proc
     for process in psutil.process_iter():
         with suppress(psutil.Error):
             for own in process.net_connections(kind="tcp"):

@@ -128,23 +128,6 @@ def start(
         raise BlockingIOError(error.errno, Lack.THREADS.value) from None
 
 
-def start_lasting(command: Sequence[str], output: int, without: str) -> subprocess.Popen[bytes]:
-    """Start another program in its own session; it outlives this one.
-
-    Args:
-        command: its command line.
-        output: descriptor of a file for its standard output and error.
-        without: an environment variable that it does not get.
-
-    Raises:
-        OSError: it can't be started.
-    """
-    environment = {name: value for name, value in os.environ.items() if name != without}
-    return subprocess.Popen(
-        command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True, env=environment
-    )
-
-
 def environment() -> dict[str, str]:
     """The environment of a child: this process's without `LEFT_OUT`, and with this copy of the package on its path even
     if it is not installed."""

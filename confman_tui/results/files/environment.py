@@ -55,11 +55,18 @@ def machine() -> dict[str, Any]:
         "cpu_count": os.cpu_count(),
         "cpu_usable": usable_cores(),
         "cpu_model": _cpu_model(),
-        "memory_bytes": os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE"),
+        "memory_bytes": _memory_bytes(),
         "system": platform.system(),
         "kernel": platform.release(),
         "architecture": platform.machine(),
     }
+
+
+def _memory_bytes() -> int | None:
+    try:
+        return os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    except (OSError, ValueError):
+        return None
 
 
 @cache
