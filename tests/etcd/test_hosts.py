@@ -1,0 +1,71 @@
+"""Faults by the manual's recipes, on nodes with hosts and links of their own."""
+
+import json
+import os
+import re
+import signal
+import uuid
+from pathlib import Path
+
+import pytest
+
+from tests.support import program
+from tests.support.hosts import CUT, OWN, URLS, Hosts, are_possible
+from tests.support.waiting import DEADLINE_S, wait_for
+
+pytestmark = pytest.mark.etcd
+PAGE = (Path(__file__).parents[2] / ".github/ELECTIONS.md").read_text()
+
+
+@pytest.fixture
+def hosts(tmp_path, monkeypatch):
+    if not are_possible():
+        pytest.skip("needs root, iproute2 and nftables")
+    made = Hosts(tmp_path / f"hosts-{uuid.uuid4().hex[:6]}")
+    monkeypatch.setattr(program, "PROGRAM", ["ip", "netns", "exec", made.name(OWN), *program.PROGRAM])
+    try:
+        made.make()
+        yield made
+    finally:
+        made.remove()
+
+
+def started(hosts, tool, *arguments):
+    """The program with the recipe for this tool as its settings file."""
+    (recipe,) = [block for block in re.findall(r"```toml\n(.*?)```", PAGE, re.S) if f'"{tool} ' in block]
+    home = hosts.folder.parent
+    (home / "config/confman-tui").mkdir(parents=True)
+    (home / "config/confman-tui/config.toml").write_text(recipe)
+    flags = [*arguments, "--nodes", ",".join(URLS), "--yes", "--json"]
+    return program.StartedProgram(flags, home, PATH=f"{hosts.folder}:{os.environ['PATH']}")
+
+
+@pytest.mark.parametrize("how", ["ssh kill", "ssh isolate", "docker kill", "docker pause", "kubectl kill"])
+def test_a_drill_over_slow_links_is_judged_and_loses_nothing(hosts, how):
+    assert CUT in PAGE
+    tool, fault = how.split()
+    drill = started(hosts, tool, "drill", "--rounds", "1", "--fault", fault)
+    assert drill.wait_end(2 * DEADLINE_S) == 0, drill.said()
+    document = json.loads(drill.output.read_text())
+    (row,) = document["rounds"]
+    assert row["judged"]
+    assert row["new_leader"] != row["node"]
+    assert row["without_writes_s"] > 0
+    assert (document["verification"]["judged"], document["verification"]["lost"]) == (True, 0)
+    assert "the command returned after" in drill.said()
+    assert hosts.hurt() == []
+
+
+@pytest.mark.parametrize("end", ["SIGINT", "SIGKILL", "hang"])
+def test_links_are_healed_and_processes_resumed_whatever_happens(hosts, end):
+    if end == "hang":
+        (hosts.folder / "hang").touch()
+    faults = "pause node:1 @1s; isolate node:2 @2s"
+    run = started(hosts, "ssh", "--headless", "--scenario", "write-1u", "--duration", "5m", "--faults", faults)
+    wait_for(lambda: hosts.hurt() == [1, 2], run.said)
+    if end == "hang":
+        run.wait_said("the command did not return for 30 s")
+    run.process.send_signal(signal.SIGKILL if end == "SIGKILL" else signal.SIGINT)
+    run.wait_end()
+    run.assert_nothing_left(temporary_too=False)
+    assert hosts.hurt() == []
