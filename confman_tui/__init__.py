@@ -1,3 +1,3 @@
-"""confman-tui: benchmark a Confman cluster from the terminal and watch its elections under load."""
+"""confman-tui: benchmark a Raft cluster from the terminal and watch its elections under load."""
 
 __version__ = "0.1.0"

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
-from contextlib import aclosing, asynccontextmanager, contextmanager
+from contextlib import aclosing, asynccontextmanager, contextmanager, suppress
 from typing import Final, TypeVar
 
 import httpx
@@ -29,6 +29,7 @@ from confman_tui.cluster.api import (
 )
 from confman_tui.cluster.exchange import Exchange, Opened
 from confman_tui.cluster.http_failures import classify, plain
+from confman_tui.cluster.metrics.exposition import ExpositionError, gauge
 from confman_tui.cluster.node_names import short_names
 from confman_tui.cluster.states import PollKind
 from confman_tui.cluster.write_outcome import WriteOutcome
@@ -36,7 +37,17 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, namespaces_of, owner_namespace
 from confman_tui.settings.values import MAX_PAYLOAD
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
-from confman_tui.systems.interface import Access, Listing, Meaning, Request, Status, StatusError, System
+from confman_tui.systems.interface import (
+    BATCH_BYTES,
+    BATCH_ENTRIES,
+    Access,
+    Listing,
+    Meaning,
+    Request,
+    Status,
+    StatusError,
+    System,
+)
 
 _CLAIMS: Final = tuple(map(owner_namespace, TIERS))
 _OUTCOMES: Final = {
@@ -92,6 +103,7 @@ class ConfmanClient:
             tls=tls,
             light=light,
         )
+        self.headers_instead_of = self._exchange.headers_instead_of
         self._short = short_names(nodes)
 
     @property
@@ -200,6 +212,16 @@ class ConfmanClient:
         """Write an entry. If it raises one of `RETRYABLE`, the write may still have happened."""
         await self._ask(node, self._put(namespace, key, value)[0])
 
+    async def put_entries(self, node: str, entries: Sequence[Entry]) -> None:
+        """Write up to `batch_size` entries, without waiting for a turn. Raises as `put_entry` does."""
+        first, *others = entries
+        together = self.system.batch(entries) if others else None
+        await self._ask(node, together or self._put(first.namespace, first.key, first.value)[0], bulk=True)
+
+    def batch_size(self, value_bytes: int) -> int:
+        """How many entries with values of this size one request takes."""
+        return max(1, min(BATCH_ENTRIES, BATCH_BYTES // value_bytes)) if self.system.batch(()) else 1
+
     def _put(self, namespace: str, key: str, value: str) -> tuple[Request, Callable[[bytes], bool]]:
         """The request that writes an entry, and whether an answer confirms it."""
         writer = self.system.writer(namespace, key)
@@ -243,6 +265,16 @@ class ConfmanClient:
                 raise NotConfmanError(detail) from None
             raise UnreachableError(f"{self._short.get(node, node)} can't be reached: {detail}", kind) from None
 
+    async def space_left(self, node: str) -> int | None:
+        """Bytes that a node can still store; None: it has no such limit, or does not tell."""
+        metrics = self.system.metrics
+        if metrics.space is not None:
+            with suppress(ClusterError, ExpositionError):
+                answer = await self._ask(node, Request("GET", metrics.path), limit=bounds.METRICS_BYTES)
+                quota, used = (gauge(answer.body, series) for series in metrics.space)
+                return max(0, quota - used) if quota else None
+        return None
+
     async def check_leads(self, node: str) -> None:
         """Raise NoLeaderError unless a node says that it leads and serves.
 
@@ -282,11 +314,13 @@ class ConfmanClient:
 
     # How a request goes
 
-    async def _ask(self, node: str, request: Request, *, missing_ok: bool = False, limit: int | None = None) -> Answer:
+    async def _ask(
+        self, node: str, request: Request, *, missing_ok: bool = False, limit: int | None = None, bulk: bool = False
+    ) -> Answer:
         if limit is None:
             limit = bounds.entry_bytes(len(request.body or b""))
         try:
-            answer = await self._exchange.send(node, request, limit)
+            answer = await self._exchange.send(node, request, limit, bulk=bulk)
         except (httpx.HTTPError, TimeoutError) as error:
             raise self._unreachable(node, error) from None
         if answer.outcome.meaning is Meaning.DONE or (missing_ok and answer.outcome.meaning is Meaning.MISSING):
@@ -365,6 +399,6 @@ def _naming_in_errors(node: str, system: System) -> Iterator[None]:
     """While a 200 answer is parsed: turn errors in its content into one that names the node."""
     try:
         yield
-    except (KeyError, TypeError, ValueError, AttributeError, RecursionError) as error:
+    except (KeyError, TypeError, ValueError, AttributeError, OverflowError, RecursionError) as error:
         text = plain(str(error), 60)
         raise NotConfmanError(f"{node} answers 200 with something that is not {system.facts.title}'s: {text}") from None

@@ -23,12 +23,12 @@ from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.cluster.write_verdict import majority
 
 GONE_S = 1.0
-"""A node that gave no answer for this long had stopped answering. This is Confman's shortest election timeout: a
+"""A node that gave no answer for this long had stopped answering. This is the shortest usual election timeout: a
 shorter silence alone makes no follower stand for election."""
 TOO_LATE_S = 0.5
 """What began less than this before another node stood for election came too late to be the cause."""
 LOOK_BACK_S = 3.0
-"""Confman's longest election timeout: the missed message was due within this time before the election."""
+"""The longest usual election timeout: the missed message was due within this time before the election."""
 LONG_LOST_S = 5.0
 """A leader lost this long before another node stood for election was not replaced because of one missed message."""
 CUT_OFF_S = 1.0
@@ -53,7 +53,9 @@ class Answers:
 class AnswerLog:
     """Keeps the answers of the last seconds."""
 
-    def __init__(self) -> None:
+    def __init__(self, timeout_s: float = LOOK_BACK_S) -> None:
+        """``timeout_s``: the system's longest election timeout."""
+        self.look_back_s = max(LOOK_BACK_S, timeout_s)
         self._polls: deque[Poll] = deque(maxlen=_MOST_POLLS)
         self._last: dict[str, Poll] = {}
         """By node, the last answered poll that was dropped from the log."""
@@ -98,6 +100,8 @@ class Evidence:
     """From `LOOK_BACK_S` before ``stood`` until shortly after it."""
     suspect: str = ""
     """What this program did shortly before that may have caused it, in words."""
+    look_back_s: float = LOOK_BACK_S
+    """The system's longest election timeout, if that is longer."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -205,7 +209,7 @@ def _silences(answers: Iterable[tuple[float, float]], failed: Sequence[Poll], en
 def _worst_silence(known: Evidence, node: str) -> _Silence | None:
     """Of the silences that can have made another node stand for election, the one that explains most; None if there is
     no poll from that time."""
-    begins = max(known.leading_since, min(known.lost, known.stood) - LOOK_BACK_S)
+    begins = max(known.leading_since, min(known.lost, known.stood) - known.look_back_s)
     polls = [poll for poll in known.answers.polls if poll.node == node]
     failed = sorted((poll for poll in polls if poll.kind is not PollKind.ANSWER), key=lambda poll: poll.sent)
     answers = [(poll.sent, poll.answered) for poll in polls if poll.kind is PollKind.ANSWER]
@@ -252,10 +256,10 @@ def _silence_words(known: Evidence, silence: _Silence) -> str:
 
 def _answer_words(known: Evidence, own: _Silence) -> str:
     """``the old leader answered all 14 polls of the 3 s before, the slowest after 212 ms``."""
-    since, until = known.stood - LOOK_BACK_S, known.stood
+    since, until = known.stood - known.look_back_s, known.stood
     asked = [one for one in known.answers.polls if one.node == known.old_leader and since <= one.sent < until]
     answers = [poll.answered - poll.sent for poll in asked if poll.kind is PollKind.ANSWER]
-    polls = f"polls of the {LOOK_BACK_S:g} s before"
+    polls = f"polls of the {known.look_back_s:g} s before"
     if asked and len(answers) == len(asked):
         slowest = f"{max(answers) * 1000:.0f} ms"
         return f"the old leader answered all {len(asked)} {polls}, the slowest after {slowest}"

@@ -40,16 +40,17 @@ class ElectionMeter:
     its recovery is known.
     """
 
-    def __init__(self, nodes: Sequence[str], writes: WriteStream) -> None:
+    def __init__(self, nodes: Sequence[str], writes: WriteStream, timeout_s: float = 0.0) -> None:
         """
         Args:
             nodes: the configured nodes.
             writes: the stream of writes, drained before each `tick`.
+            timeout_s: the system's longest election timeout.
         """
         self._writes = writes
         self._nodes = len(nodes)
         self._causes = FaultHistory(len(nodes))
-        self._answers = AnswerLog()
+        self._answers = AnswerLog(timeout_s)
         self._leading_since = 0.0
         self._term: int | None = None
         self._advanced: deque[tuple[Step, int]] = deque(maxlen=64)

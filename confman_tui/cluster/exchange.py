@@ -12,7 +12,7 @@ from __future__ import annotations
 import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Mapping, Sequence
-from contextlib import aclosing, asynccontextmanager
+from contextlib import aclosing, asynccontextmanager, nullcontext
 from dataclasses import dataclass
 from typing import Final, cast
 
@@ -22,10 +22,10 @@ from confman_tui.cluster import bounds
 from confman_tui.cluster.answers import Answer, redirected_again, redirected_away
 from confman_tui.cluster.api import NotConfmanError, OversizedError
 from confman_tui.cluster.http_failures import plain
-from confman_tui.cluster.light_transport import LightTransport
+from confman_tui.cluster.light_transport import MOST_BYTES, LightTransport
 from confman_tui.cluster.redirects import FOLLOWED, NO_OTHERS, OTHERS, target_of
 from confman_tui.cluster.tls import plain_context
-from confman_tui.systems.interface import Account, Meaning, Request, System
+from confman_tui.systems.interface import UNKNOWN_CLIENT, Account, Request, System
 
 BLOCK_BYTES: Final = 16 * bounds.KB
 """The body of a stream is passed on in blocks of at least this size, even if a node sends single bytes."""
@@ -83,12 +83,13 @@ class Exchange:
         self._timeout_s = timeout_s
         self._connect_s = connect_s
         self._turns = asyncio.Semaphore(concurrency)
+        self._light = LightTransport(tls)
         self._http = httpx.AsyncClient(
             timeout=httpx.Timeout(timeout_s, connect=connect_s, pool=None),
             # the semaphore bounds the number of connections
             limits=httpx.Limits(max_connections=None, max_keepalive_connections=concurrency, keepalive_expiry=30.0),
             verify=tls,
-            transport=LightTransport(tls) if light else None,
+            transport=self._light if light else None,
             follow_redirects=False,
             trust_env=False,
         )
@@ -96,14 +97,17 @@ class Exchange:
     async def aclose(self) -> None:
         """Close all connections."""
         await self._http.aclose()
+        await self._light.aclose()
 
-    async def send(self, node: str, request: Request, limit: int) -> Answer:
+    async def send(self, node: str, request: Request, limit: int, *, bulk: bool = False) -> Answer:
         """The whole answer to a request.
 
         Args:
             node: base URL.
             request: to send.
             limit: most bytes of the answer's body.
+            bulk: it is one of very many, and the caller bounds how many are in progress. If its answer is small it
+                passes httpx's pool, which takes more CPU time for a request than a node does.
 
         Raises:
             TimeoutError: it was not complete in time.
@@ -111,8 +115,9 @@ class Exchange:
             RedirectedAgainError, RedirectedAwayError, NotConfmanError: see `_open`.
         """
         sent = len(request.body or b"")
-        async with self._turns, asyncio.timeout(self._connect_s + self._timeout_s + bounds.time_for(sent + limit)):
-            opened = await self._open(node, request)
+        turn = nullcontext() if bulk else self._turns
+        async with turn, asyncio.timeout(self._connect_s + self._timeout_s + bounds.time_for(sent + limit)):
+            opened = await self._open(node, request, light=bulk and limit <= MOST_BYTES)
             return await self._whole(opened, limit)
 
     @asynccontextmanager
@@ -147,7 +152,7 @@ class Exchange:
             outcome = outcome._replace(not_done=True)
         return Answer(opened.node, status, body, opened.redirected, outcome)
 
-    async def _open(self, node: str, request: Request) -> Opened:
+    async def _open(self, node: str, request: Request, *, light: bool = False) -> Opened:
         """Send a request, once more if it is redirected to a configured node, and once more after a login.
 
         Raises:
@@ -158,7 +163,7 @@ class Exchange:
         redirected, may_log_in = False, self._account is not None
         while True:
             headers = self._headers
-            response = await self._send(node, request)
+            response = await self._send(node, request, light=light)
             opened = Opened(node, response, redirected)
             try:
                 if compression := compression_of(response.headers):
@@ -167,14 +172,15 @@ class Exchange:
                     if not may_log_in or response.status_code == 200:
                         return opened
                     body = await self._read(opened, bounds.PROBLEM_BYTES)
-                    if self._system.outcome(response.status_code, body).meaning is not Meaning.LOGIN:
+                    if self._system.outcome(response.status_code, body).meaning not in UNKNOWN_CLIENT:
                         return Opened(node, response, redirected, body)
                     may_log_in = False
                     if (refused := await self._log_in(node, headers)) is not None:
                         return refused
                     continue
                 location = response.headers.get("location", "")
-                target = self._target_of(location, node) if response.status_code in FOLLOWED else None
+                followed = response.status_code in FOLLOWED
+                target = target_of(location, node, self.nodes, self.others) if followed else None
                 # An elected node that does not serve yet redirects to itself, and would do so again.
                 if redirected or target == node:
                     raise redirected_again(node, location)
@@ -187,13 +193,18 @@ class Exchange:
                 raise
             node, redirected = target, True
 
-    def _target_of(self, location: str, node: str) -> str | None:
-        return target_of(location, node, self.nodes, self.others)
+    async def headers_instead_of(self, refused: Mapping[str, str], node: str) -> Mapping[str, str]:
+        """Headers with the key or a token, for a request that others send. If these very ones were ``refused``, it
+        logs in again. Raises as `send` does."""
+        if refused == self._headers:
+            async with asyncio.timeout(self._connect_s + self._timeout_s):
+                await self._log_in(node, self._headers)
+        return self._headers
 
-    async def _send(self, node: str, request: Request) -> httpx.Response:
+    async def _send(self, node: str, request: Request, *, light: bool = False) -> httpx.Response:
         headers = {**self._headers, **request.headers}
         built = self._http.build_request(request.method, node + request.path, content=request.body, headers=headers)
-        return await self._http.send(built, stream=True)
+        return await (self._light.handle_async_request(built) if light else self._http.send(built, stream=True))
 
     async def _log_in(self, node: str, headers: Mapping[str, str]) -> Opened | None:
         """Get a new token, unless another request has got one since these headers were sent. The answer if that

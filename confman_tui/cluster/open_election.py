@@ -144,6 +144,7 @@ class OpenElection:
                 self.joined,
                 answers,
                 suspect,
+                log.look_back_s,
             )
         )
         return replace(figures, cause=found.cause, evidence=found.evidence)

@@ -8,9 +8,10 @@ has two polls at once.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import json
 import ssl
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from math import ceil
 
 import httpx
@@ -26,14 +27,20 @@ from confman_tui.cluster.tls import plain_context
 from confman_tui.cluster.watch_mode import DEFAULT_POLL_S, LATE_POLL_S
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
+from confman_tui.core.errors import ClusterError
 from confman_tui.systems import CONFMAN
-from confman_tui.systems.interface import StatusError, System
+from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
 
 DEADLINE_S = 0.39
 """A poll without an answer for this long has failed. (A late answer is reported earlier.)"""
 STAGGER_S = 0.004
 """Seconds between the polls of two nodes. If all were polled at once, each node's latency would include this program's
 work for the others."""
+IDENTIFY_EVERY_S = 2.0
+"""Least seconds between two logins for the polls of one node: a wrong password must not keep the cluster busy."""
+
+Identify = Callable[[Mapping[str, str], str], Awaitable[Mapping[str, str]]]
+"""See `confman_tui.cluster.exchange.Exchange.headers_instead_of`."""
 
 
 def parse_answer(node: str, sent: float, answered: float, status: int, body: bytes, system: System = CONFMAN) -> Poll:
@@ -96,16 +103,22 @@ class _NodePoller:
         deadline_s: float,
         tls: ssl.SSLContext | None = None,
         system: System = CONFMAN,
+        identify: Identify | None = None,
     ) -> None:
         self._node = node
         self._system = system
         self._clock = clock
         self._deadline_s = deadline_s
-        asked = system.status_request
-        headers = {**system.headers(""), **asked.headers, "Connection": "keep-alive"}
-        self._request = httpx.Request(asked.method, node + asked.path, content=asked.body, headers=headers)
+        self._identify = identify
+        self._identified = float("-inf")
+        self._ask_with(system.headers(""))
         self._transport = LightTransport(tls if tls is not None else plain_context())
         self._kept = False
+
+    def _ask_with(self, identity: Mapping[str, str]) -> None:
+        self._identity, asked = identity, self._system.status_request
+        headers = {**identity, **asked.headers, "Connection": "keep-alive"}
+        self._request = httpx.Request(asked.method, self._node + asked.path, content=asked.body, headers=headers)
 
     async def _ask(self) -> tuple[int, bytes]:
         response = await self._transport.handle_async_request(self._request)
@@ -140,7 +153,15 @@ class _NodePoller:
             self._kept = False
             kind, detail = classify(error)
             return Poll(self._node, sent, self._clock(), kind, detail=detail)
-        return parse_answer(self._node, sent, self._clock(), status, body, self._system)
+        poll = parse_answer(self._node, sent, self._clock(), status, body, self._system)
+        # only a node that is this system, and asks for it, gets the key or a token
+        wanted = poll.kind is PollKind.WRONG and self._system.outcome(status, body).meaning in UNKNOWN_CLIENT
+        if wanted and self._identify is not None and sent >= self._identified + IDENTIFY_EVERY_S:
+            with contextlib.suppress(httpx.HTTPError, TimeoutError, ClusterError):
+                self._ask_with(await self._identify(self._identity, self._node))
+            self._identified = self._clock()
+            return await self.poll()
+        return poll
 
     async def aclose(self) -> None:
         await self._transport.aclose()
@@ -160,6 +181,7 @@ class Poller:
         clock: Clock = program_clock,
         tls: ssl.SSLContext | None = None,
         system: System = CONFMAN,
+        identify: Identify | None = None,
     ) -> None:
         """
         Args:
@@ -171,7 +193,9 @@ class Poller:
             clock: stamps the polls.
             tls: which certificates are accepted; None: none.
             system: what the nodes are.
+            identify: for nodes that tell their status only to known clients.
         """
+        self._identify = identify
         self._tls = tls
         self._system = system
         self._nodes = tuple(nodes)
@@ -232,7 +256,7 @@ class Poller:
 
     async def _watch(self, node: str, place: int) -> None:
         loop = asyncio.get_running_loop()
-        poller = _NodePoller(node, self._clock, self._deadline_s, self._tls, self._system)
+        poller = _NodePoller(node, self._clock, self._deadline_s, self._tls, self._system, self._identify)
         try:
             # The first polls don't wait for their place in the grid, so that the cluster's state is known at once.
             self._report(await self._ask(poller, node))

@@ -8,9 +8,10 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import secrets
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
+from confman_tui.cluster.api import Entry
 from confman_tui.cluster.client import ConfmanClient
 from confman_tui.cluster.key_registry import Key
 from confman_tui.cluster.leader_requests import LeaderOf, LeaderRequests, Progress, StoppedError
@@ -19,6 +20,10 @@ from confman_tui.cluster.seeded_values import seeded_value
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import Tier, is_ours, namespaces_of
 
+SMALL_AT_ONCE = 64
+"""Most small requests at one time: a leader replicates those that wait together."""
+_SMALL_BYTES = 16 * 1024
+"""Of a request's values. Many larger requests at once would hold up the leader's heartbeats."""
 _FEW_EXTRA = 2
 """Up to this many additional entries are deleted one by one."""
 _FINISH_S = 0.4
@@ -44,23 +49,13 @@ async def seed(
     requests = LeaderRequests(leader_of, stop)
     names = namespaces_of(tier)
     keys = [(name, key) for name in names for key in _fresh_keys(tier.keys_per_namespace)]
-    written: list[Key] = []
 
     async def make(name: str) -> None:
         await requests.do(lambda leader: client.put_namespace(leader, name, f"confman-tui, tier {tier.name}"))
 
-    async def write(key: Key) -> None:
-        value = seeded_value(*key, payload_bytes)
-        await requests.do(lambda leader: client.put_entry(leader, *key, value))
-        written.append(key)
-        progress(len(written), len(keys))
-
-    progress(0, len(keys))
     with contextlib.suppress(StoppedError):
         await requests.each(names, make, client.concurrency)
-        await requests.each(keys, write, client.concurrency)
-    done = set(written)
-    return tuple(key for key in keys if key in done)
+    return await _write_until_stopped(client, requests, keys, payload_bytes, progress)
 
 
 async def fill(
@@ -82,18 +77,43 @@ async def fill(
         raise ValueError("not this program's namespaces")
     requests = LeaderRequests(leader_of, stop)
     keys = [(namespaces[number % len(namespaces)], key) for number, key in enumerate(_fresh_keys(count))]
-    written: list[Key] = []
+    return await _write_until_stopped(client, requests, keys, payload_bytes, progress)
 
-    async def write(key: Key) -> None:
-        value = seeded_value(*key, payload_bytes)
-        await requests.do(lambda leader: client.put_entry(leader, *key, value))
-        written.append(key)
+
+async def _write_until_stopped(
+    client: ConfmanClient, requests: LeaderRequests, keys: Sequence[Key], value_bytes: int, progress: Progress
+) -> tuple[Key, ...]:
+    """Returns the keys that were written."""
+    written = set[Key]()
+
+    def note(some: Sequence[Key]) -> None:
+        written.update(some)
         progress(len(written), len(keys))
 
-    progress(0, len(keys))
+    note(())
     with contextlib.suppress(StoppedError):
-        await requests.each(keys, write, client.concurrency)
-    return tuple(written)
+        await _write(client, requests, keys, value_bytes, note)
+    return tuple(key for key in keys if key in written)
+
+
+async def _write(
+    client: ConfmanClient,
+    requests: LeaderRequests,
+    keys: Sequence[Key],
+    value_bytes: int,
+    note: Callable[[Sequence[Key]], None] = lambda some: None,
+) -> None:
+    """Write each key's `seeded_value`, as many in a request as the system takes. Raises StoppedError."""
+    size = client.batch_size(value_bytes)
+
+    async def write(first: int) -> None:
+        some = keys[first : first + size]
+        entries = [Entry(*key, seeded_value(*key, value_bytes)) for key in some]
+        await requests.do(lambda leader: client.put_entries(leader, entries))
+        note(some)
+
+    small = size * value_bytes <= _SMALL_BYTES
+    await requests.each(range(0, len(keys), size), write, SMALL_AT_ONCE if small else client.concurrency)
 
 
 def _fresh_keys(count: int) -> list[str]:
@@ -147,10 +167,6 @@ async def reset_to_seeded(
 async def _reset_one(
     client: ConfmanClient, requests: LeaderRequests, name: str, seeded: set[str], value_bytes: int
 ) -> None:
-    async def put(key: str) -> None:
-        value = seeded_value(name, key, value_bytes)
-        await requests.do(lambda leader: client.put_entry(leader, name, key, value))
-
     async def delete(key: str) -> None:
         await requests.do(lambda leader: client.delete_entry(leader, name, key))
 
@@ -162,10 +178,10 @@ async def _reset_one(
         if len(found.extra) > len(seeded) + _FEW_EXTRA:
             await requests.do(lambda leader: client.delete_namespace(leader, name))
             await requests.do(lambda leader: client.put_namespace(leader, name))
-            await requests.each(sorted(seeded), put, client.concurrency)
+            missing = seeded
         else:
             await requests.each(found.extra, delete, client.concurrency)
-            await requests.each(sorted(missing), put, client.concurrency)
+        await _write(client, requests, [(name, key) for key in sorted(missing)], value_bytes)
     raise ClusterError(f"the namespace {name} does not stay as it was seeded: something still writes to it")
 
 
@@ -182,7 +198,7 @@ class _Found:
 async def _look_at(client: ConfmanClient, node: str, name: str, seeded: set[str]) -> _Found:
     """List a namespace of any size."""
     found = _Found(set(), [])
-    async with contextlib.aclosing(client.each_entry(node, name)) as entries:
+    async with contextlib.aclosing(client.each_entry(node, name, values=False)) as entries:
         async for entry in entries:
             if entry.key in seeded:
                 found.seeded.add(entry.key)

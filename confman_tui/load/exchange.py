@@ -16,7 +16,7 @@ from confman_tui.load.causes import RequestFailure
 from confman_tui.load.context import RunContext
 from confman_tui.load.http_client import Answer, Client
 from confman_tui.load.run_model import Cause
-from confman_tui.systems.interface import Meaning, Request
+from confman_tui.systems.interface import UNKNOWN_CLIENT, Meaning, Request
 
 
 class Asked(Protocol):
@@ -80,7 +80,7 @@ class Exchange:
                 self.node = target
                 continue
             outcome = credentials.system.outcome(status, body)
-            if outcome.meaning is Meaning.LOGIN and may_log_in:
+            if may_log_in and outcome.meaning in ((Meaning.LOGIN,) if secret else UNKNOWN_CLIENT):
                 may_log_in = False
                 refused = credentials.renew(secret, ask)
                 if refused is None:

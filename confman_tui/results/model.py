@@ -287,6 +287,8 @@ class ScenarioResult:
     """Whether it fails for reads that no order explains (``--check-reads strict``)."""
     troubles: tuple[ExitReason, ...] = ()
     """What else its verdict counts: it was interrupted, or its files could not be written."""
+    remarks: tuple[str, ...] = ()
+    """What limits its figures on this system, in words."""
 
     @property
     def of_scenario(self) -> str:

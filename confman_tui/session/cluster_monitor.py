@@ -127,7 +127,7 @@ class Monitor:
         """
         self.nodes = tuple(nodes)
         self.names = short_names(self.nodes)
-        self._title = SYSTEMS[access.system].facts.title
+        self.facts = SYSTEMS[access.system].facts
         self.windows = []
         self._emit, self._listener = emit, listener
         self._clock = clock
@@ -309,7 +309,7 @@ class Monitor:
             raise ClusterError(f"no connection to {url}: {why}")
         for node in self.view.nodes:
             if node.state is NodeState.NOT_CONFMAN:
-                raise NotConfmanError(f"{node.node} is not a {self._title} node: it {node.detail}")
+                raise NotConfmanError(f"{node.node} is not a {self.facts.title} node: it {node.detail}")
 
     def scrape_all(self) -> None:
         """Have each node asked for its metrics now: a run begins, or has ended."""

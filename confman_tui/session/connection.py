@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import partial
 
 from confman_tui.cluster.addresses import is_loopback, parse_node
+from confman_tui.cluster.api import KeyReadOnlyError
 from confman_tui.cluster.client import ConfmanClient
 from confman_tui.cluster.faults.control import DemoControl
 from confman_tui.cluster.faults.injector import FaultInjector
@@ -41,6 +42,7 @@ from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.scenarios import Reads
 from confman_tui.settings.setting import WATCH
+from confman_tui.settings.tiers import BEGINNING
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.interface import System
 
@@ -175,6 +177,11 @@ class Connection:
         return self._settings.request_timeout_s or self.system.facts.request_timeout_s
 
     @property
+    def fsync(self) -> bool | None:
+        """Whether the embedded cluster's nodes wait for their disks; None on any other cluster."""
+        return self._settings.demo_fsync if self.demo is not None and self.system is CONFMAN else None
+
+    @property
     def secret(self) -> str:
         """The API key, for a system that takes one; the default one is Confman's."""
         key = self._settings.api_key
@@ -297,7 +304,10 @@ class Connection:
         async def count(node: str) -> int:
             # The view may be some polls old, and name a leader that has just been restarted.
             await self.client.check_leads(node)
-            return await self.client.count_entries(node)
+            try:
+                return await self.client.count_entries(node)
+            except KeyReadOnlyError:  # this user may see only the benchmark's keys
+                return await self.client.count_entries(node, BEGINNING)
 
         try:
             return await requests.do(count)

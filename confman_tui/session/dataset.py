@@ -17,6 +17,7 @@ from confman_tui.cluster.client import ConfmanClient
 from confman_tui.cluster.leader_requests import StoppedError
 from confman_tui.cluster.lease import STOPPED_WITHIN_S, Lease
 from confman_tui.cluster.removal import Survey
+from confman_tui.cluster.space import Space
 from confman_tui.cluster.stopping import unless_stopped
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
@@ -29,6 +30,8 @@ from confman_tui.settings.tiers import PROBE_NAMESPACE, SHARED_NAMESPACES, TIERS
 
 PROGRESS_EVERY_S = 0.1
 """Least seconds between two events about the same progress."""
+SPACE_WITHIN_S = 5.0
+"""How long to wait for the nodes to tell their quota."""
 SURE_S = 0.5
 """Least seconds before the remaining time is estimated, since the first write takes longer than the others."""
 
@@ -107,6 +110,13 @@ class Dataset:
         """Size of the tier's seeded values, unless a series needs another."""
         return self.tier.value_bytes or self.settings.payload_bytes
 
+    async def space(self) -> Space:
+        """What is left of the cluster's quota, which the nodes tell among their metrics."""
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(SPACE_WITHIN_S):
+                return await Space.on(self._client, () if self.settings.no_metrics else self._monitor.view.answering)
+        return Space()
+
     async def claim(self) -> None:
         """Reserve the tier of this cluster; raises ClusterError that names its user if it is taken."""
         self._lease = await self._acquire(self.tier.name)
@@ -168,7 +178,8 @@ class Dataset:
 
     async def seed(self, payload_bytes: int | None = None) -> None:
         """Write the tier's keys, with values of the configured or another size, and the registry file. After a stop, it
-        counts as unseeded."""
+        counts as unseeded. Raises UsageError if they would not fit."""
+        (await self.space()).check("seeding", self.tier.keys, payload_bytes or self.usual_bytes)
         self.dirty = True
         self._seeded_keys = ()
         self.seeded_bytes = payload_bytes or self.usual_bytes
@@ -228,6 +239,7 @@ class Dataset:
 
     async def fill(self, count: int) -> None:
         """Write ``count`` additional entries, which are then read like the seeded ones; fewer after a stop."""
+        (await self.space()).check("seeding", count, self.seeded_bytes)
         self._seeded_keys = self._seeded_keys or self.keys
         more = await seeding.fill(
             self._client,
@@ -293,6 +305,8 @@ class Dataset:
         await self._remove((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
         await self.release()
         self.dirty = False
+        if words := self._client.system.facts.after_cleaning:
+            self._emit(NoticeGiven(Level.INFO, words, self._clock()))
 
     async def release(self) -> None:
         """Release the tier, whatever happens to the data."""

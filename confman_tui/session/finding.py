@@ -70,10 +70,12 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
     found = Found(known) if known is CONFMAN else await find_system(nodes, tls, (known,) if known else SYSTEMS.values())
     system = found.system if found is not None else known or CONFMAN
     facts = system.facts
-    if settings.user and facts is CONFMAN.facts:
+    if settings.user and facts.takes_key:
         raise UsageError(f"--user is for systems with users; these nodes are {facts.title}, which takes an API key")
     if settings.consistency and settings.consistency not in facts.consistencies:
-        raise UsageError(f"--consistency: {facts.title}'s nodes decide by themselves how fresh reads are; leave it out")
+        offered = f"offer {' or '.join(facts.consistencies)}"
+        alone = "decide by themselves how fresh reads are; leave it out"
+        raise UsageError(f"--consistency: {facts.title}'s nodes {offered if facts.consistencies else alone}")
     largest = max((settings.payload_bytes, *settings.payload_steps))
     if largest > facts.largest_value:
         raise UsageError(

@@ -57,7 +57,7 @@ class IncidentTracker:
         self._clock = clock
         self.availability: ReadAvailability | None = None
         """How the nodes serve reads in the present run; None without one."""
-        self._meter = ElectionMeter(monitor.nodes, monitor.book.stream)
+        self._meter = ElectionMeter(monitor.nodes, monitor.book.stream, monitor.facts.longest_election_timeout_s)
         self._strain = ElectionStrain(monitor.metrics)
         self._stuck = StuckWrites(monitor.book.slow)
         self.elections: list[Election] = []

@@ -14,6 +14,7 @@ from dataclasses import replace
 from confman_tui.cluster.metrics.activity import NodeActivity
 from confman_tui.cluster.reads.availability import Basis, NodeAvailability, ReadAvailability
 from confman_tui.cluster.reads.judgement import ReadsVerdict
+from confman_tui.cluster.space import Space
 from confman_tui.cluster.states import ClusterView
 from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.cluster.write_verdict import Verification
@@ -60,6 +61,8 @@ from confman_tui.settings.fault_schedule import Schedule, written
 from confman_tui.settings.scenarios import DRILL_NAME, Target, ran_as
 from confman_tui.settings.values import MAX_RATE, MIN_RATE
 
+STOPS_WITHIN_S = 3.0
+"""How long writes may go on after the second that shows that they must end."""
 INTERRUPTED = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran")
 """The reason of a run during which the program was ended."""
 
@@ -100,6 +103,7 @@ class ScenarioRun:
         stem: str = "",
         thresholds: Sequence[Threshold] = (),
         schedule: Schedule = (),
+        space: Space | None = None,
     ) -> None:
         """
         Args:
@@ -115,6 +119,7 @@ class ScenarioRun:
                 scenario must stay. The run's own folder has all files.
             thresholds: the run's thresholds.
             schedule: the run's fault schedule.
+            space: what was left of the cluster's quota before it.
         """
         self.plan = plan
         self.entries_before = entries_before
@@ -141,6 +146,7 @@ class ScenarioRun:
         self._watch_use: WatchUse | None = None
         self._began = clock()
         self._scraped = {}
+        self._space, self._written, self._full = space or Space(), 0, ""
         self._rate = plan.rate
         self._rates: list[tuple[float, float]] = []
         self._files: RunFiles | None = None
@@ -206,10 +212,19 @@ class ScenarioRun:
         if self._files is not None:
             self._files.latencies(sample)
         self._thresholds.second(sample, self.account.elections, running=self.outcome is None)
+        self._stop_before_full(sample)
         sample = sample.without_kinds()
         self._emit(SampleRecorded(self.plan.scenario, sample, view.leader, view.term, used, self._bound.lasting))
         self._cluster.incidents.on_sample(sample)
         self._row(sample, view, used)
+
+    def _stop_before_full(self, sample: SecondSample) -> None:
+        self._written += sample.writes_ok
+        soon = self._written + STOPS_WITHIN_S * sample.writes_ok
+        if not (self._full or self.outcome or self._space.holds(soon, self.plan.payload_bytes)):
+            self._full = "its writes were about to use up the cluster's quota"
+            self._emit(NoticeGiven(Level.WARNING, f"{self.name} is stopped: {self._full}", self._clock()))
+            self._engine.stop_run()
 
     def _note_generator(self, sample: SecondSample, used: GeneratorSample | None) -> None:
         first = self._bound.verdict is None
@@ -292,11 +307,12 @@ class ScenarioRun:
             interrupted: whether the program was ended meanwhile.
         """
         assert self.outcome is not None
-        aborted = self._thresholds.aborted
+        aborted = self._thresholds.aborted or self._full
         outcome = self.outcome
         if ended_as_meant and not aborted:
             outcome = replace(outcome, stopped_early=False)
         began = outcome.started - self.plan.warmup_s
+        written_bytes = self.plan.payload_bytes if outcome.writes_ok else 0
         result = ScenarioResult(
             name=self.name,
             scenario="" if self.name == self.plan.scenario else self.plan.scenario,
@@ -326,7 +342,8 @@ class ScenarioRun:
             faults=self.faults.as_results(began),
             fault_schedule=written(self.faults.schedule),
             node_metrics=self._node_metrics(outcome),
-            fsync=self.settings.demo_fsync if self.settings.demo else None,
+            fsync=self._cluster.fsync,
+            remarks=tuple(text for least, text in self._cluster.system.facts.remarks.items() if written_bytes >= least),
             strict=self.settings.strict,
             strict_reads=self.settings.check_reads == "strict",
             troubles=(INTERRUPTED,) if interrupted and outcome.stopped_early else (),

@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
 from confman_tui.cluster.bounds import time_for
+from confman_tui.cluster.space import Space
 from confman_tui.cluster.tls import TlsOptions
 from confman_tui.cluster.write_verdict import Verification
 from confman_tui.cluster.writes.ledger import WriteLedger
@@ -24,7 +25,7 @@ from confman_tui.results.thresholds.asked import asked_of, for_run
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted, VerificationEnded
 from confman_tui.session.fault_conductor import faults_conducted
 from confman_tui.session.fault_plan import faults_of_run, schedule_words
-from confman_tui.session.run_recorder import ScenarioRun
+from confman_tui.session.run_recorder import STOPS_WITHIN_S, ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule
@@ -34,6 +35,8 @@ from confman_tui.settings.scenarios import Reads, Scenario, Target, ran_as
 CALM_WITHIN_S = 5.0
 """How long a run waits at most for a calm watch. Seeding a slow cluster can make the watch alert, and its polls and
 probe writes then took a quarter of a real cluster's reads, and more of its writes."""
+_FASTEST_USER, _FASTEST_BYTES = 200, 100 * 1024**2
+"""Writes per second of a user without pauses, and bytes per second of all, that hardly any cluster exceeds."""
 AFTERMATH_S = 0.3
 """How long to wait after a run for the stream of writes, which lags slightly, so that an election near the end is not
 lost."""
@@ -186,9 +189,11 @@ def _schedule(session: Session, plan: RunPlan, step: Step | None) -> Schedule:
 
 async def new_run(session: Session, plan: RunPlan, stem: str = "", schedule: Schedule = ()) -> ScenarioRun:
     """Prepare the workers and count the entries. The run itself begins with `Engine.run`. Returns soon after a stop,
-    for which the caller must check."""
+    for which the caller must check. Raises UsageError if its writes would not fit into the cluster."""
     await session.wait_for_workers()
     entries_before = await session.cluster.count_entries() or 0  # None after a stop: the run will not begin
+    space = await session.cluster.dataset.space() if plan.write_share else Space()
+    space.check(plan.scenario, _planned_writes(plan), plan.payload_bytes)
     thresholds = for_run(
         asked_of(session.settings), plan.scenario, plan.users, plan.write_share, session.chosen_scenarios
     )
@@ -203,7 +208,18 @@ async def new_run(session: Session, plan: RunPlan, stem: str = "", schedule: Sch
         stem=stem,
         thresholds=thresholds,
         schedule=schedule,
+        space=space,
     )
+
+
+def _planned_writes(plan: RunPlan) -> float:
+    """How many entries a run writes at most, by its rate or its users' pauses. Of a run without such a bound, what it
+    may write before it can be stopped."""
+    pause_s = sum(plan.wait_s) / 2
+    rate = plan.rate or (plan.users / pause_s if pause_s else 0.0)
+    if not rate:
+        return plan.write_share * min(plan.users * _FASTEST_USER, _FASTEST_BYTES / plan.payload_bytes) * STOPS_WITHIN_S
+    return plan.write_share * rate * (plan.warmup_s + (plan.duration_s or STOPS_WITHIN_S))
 
 
 def announce(session: Session, run: ScenarioRun, *, number: int = 1, runs: int = 1, step: str = "") -> None:

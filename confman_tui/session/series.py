@@ -214,6 +214,8 @@ async def _sweep(session: Session) -> None:
     settings = session.settings
     sizes = settings.entries
     session.check_volume(command=SWEEP)
+    dataset = session.cluster.dataset
+    (await dataset.space()).check("the sweep", sizes[-1] - len(dataset.keys), dataset.usual_bytes)
     length = settings.duration_s or SWEEP_S
     tier = session.cluster.dataset.tier.name
     with _Keeper(session, Series(SeriesKind.ENTRIES, SWEPT, tier, length, sizes, ())) as keeper:

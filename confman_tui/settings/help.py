@@ -74,7 +74,7 @@ def help_text(command: str, *, everything: bool = False) -> str:
     if command == BENCH:
         formatter.write_usage(PROGRAM, "[flags] [COMMAND]", prefix="usage: ")
         formatter.write(
-            "\nBenchmark a Confman cluster from the terminal, and watch its elections under load.\n"
+            "\nBenchmark a cluster of Confman, etcd or Consul, and watch its elections under load.\n"
             f"Without a command and without --headless it opens the screen.\n\nFirst try: {PROGRAM} --demo\n"
         )
         general.append(("--help-keys", "list the screen's keys and their names for the settings file, and exit"))

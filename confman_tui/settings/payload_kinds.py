@@ -16,8 +16,6 @@ class PayloadKind(StrEnum):
     """One value for all writes of a run, as in the original suite: a store that compresses saves next to nothing."""
 
 
-BLOB_BYTES = 64 * 1024
-"""Confman stores values of this size and above as blobs (CONFMAN.md, "Namespaces and entries"), which is far slower."""
 KIND_WORDS = {
     PayloadKind.RANDOM: "random values",
     PayloadKind.JSON: "values of JSON",

@@ -73,6 +73,8 @@ class Confman:
         consistencies=(),
         has_namespaces=True,
         ignores_case=True,
+        longest_election_timeout_s=3.0,
+        remarks={64 * 1024: "values of 64 KiB and more, which Confman keeps as blobs: slower by far"},
         advice={
             Meaning.LOGIN: "the API key was refused; --api-key or CONFMAN_BENCH_API_KEY",
             Meaning.FORBIDDEN: "this key may read but not write",
@@ -154,6 +156,9 @@ class Confman:
     def writer(self, namespace: str, beginning: str) -> Writer:
         """See `System`."""
         return _Writer(namespace, beginning)
+
+    def batch(self, entries: Sequence[Entry]) -> Request | None:
+        """None: there are no transactions."""
 
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""

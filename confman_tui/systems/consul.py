@@ -7,6 +7,7 @@ so that the text tells the meaning. An entry or a list that does not exist is an
 from __future__ import annotations
 
 import json
+from base64 import b64encode
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from os.path import commonprefix
 from typing import Any, Final, Generic, TypeVar
@@ -14,6 +15,7 @@ from urllib.parse import quote
 
 from confman_tui.systems.base64_value import EncodedValue, text_of
 from confman_tui.systems.interface import (
+    UNKNOWN_CLIENT,
     Account,
     Entry,
     Facts,
@@ -79,6 +81,7 @@ class Consul:
         consistencies=(_CONSISTENT, "default", "stale"),
         has_namespaces=False,
         ignores_case=False,
+        longest_election_timeout_s=10.0,
         advice={
             Meaning.LOGIN: "the token was refused; --api-key or CONFMAN_BENCH_API_KEY",
             Meaning.FORBIDDEN: "it wants a token that may read and write keys that begin with bench- (key_prefix), and "
@@ -114,7 +117,7 @@ class Consul:
             version = line(answer["Config"]["Version"])
         except (ValueError, KeyError, TypeError, RecursionError):
             meaning = self.outcome(code, body).meaning
-            if meaning in (Meaning.LOGIN, Meaning.FORBIDDEN):
+            if meaning in UNKNOWN_CLIENT:
                 raise StatusError(self.facts.advice[meaning], foreign=False) from None
             raise StatusError(described(code, body), foreign=True) from None
         if not (isinstance(term, str) and term.isascii() and term.isdigit() and len(term) < 20):
@@ -154,6 +157,20 @@ class Consul:
     def writer(self, namespace: str, beginning: str) -> Writer:
         """See `System`."""
         return _Writer(namespace, beginning)
+
+    def batch(self, entries: Sequence[Entry]) -> Request | None:
+        """See `System`."""
+        sets = [
+            {
+                "KV": {
+                    "Verb": "set",
+                    "Key": f"{one.namespace}/{one.key}",
+                    "Value": b64encode(one.value.encode()).decode(),
+                }
+            }
+            for one in entries
+        ]
+        return Request("PUT", "/v1/txn", json.dumps(sets).encode())
 
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""

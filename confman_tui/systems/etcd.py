@@ -15,6 +15,7 @@ from typing import Any, Final, Generic, TypeVar
 
 from confman_tui.systems.base64_value import EncodedValue, text_of
 from confman_tui.systems.interface import (
+    UNKNOWN_CLIENT,
     Account,
     Entry,
     Facts,
@@ -60,7 +61,8 @@ _OF_MESSAGE: Final = (
     ("context deadline exceeded", Meaning.NO_LEADER, True),
     ("request timed out", Meaning.NOT_REPLICATED, False),
     ("too many requests", Meaning.BUSY, True),
-    ("database space exceeded", Meaning.FULL, True),
+    # a node that finds its space used up while it applies a write has applied it
+    ("database space exceeded", Meaning.FULL, False),
     ("invalid auth token", Meaning.LOGIN, True),
     ("user name is empty", Meaning.LOGIN, True),
     ("revision of auth store is old", Meaning.LOGIN, True),
@@ -89,10 +91,13 @@ class Etcd:
         consistencies=(_LINEARIZABLE, _SERIALIZABLE),
         has_namespaces=False,
         ignores_case=False,
+        longest_election_timeout_s=2.0,
+        remarks={0: "through etcd's JSON gateway; over gRPC it serves some 1.7 times the writes and 3 times the reads"},
+        after_cleaning="the benchmark's keys are removed; their history takes space until etcd compacts it",
         advice={
             Meaning.LOGIN: "it wants a user with the right password; --user and CONFMAN_BENCH_PASSWORD",
             Meaning.FORBIDDEN: "this user may not do that; it needs to read and write keys that begin with bench-",
-            Meaning.FULL: "its space is used up: compact, defragment and disarm the alarm, or raise its quota",
+            Meaning.FULL: "NOSPACE, its space is used up: compact, defragment and disarm the alarm, or raise its quota",
         },
     )
     status_request = Request("POST", "/v3/maintenance/status", b"{}", _JSON)
@@ -106,12 +111,13 @@ class Etcd:
             "slow_applies": (Series("etcd_server_slow_apply_total"),),
             "pending": (Series("etcd_server_proposals_pending"),),
         },
+        (Series("etcd_server_quota_backend_bytes"), Series("etcd_mvcc_db_total_size_in_use_in_bytes")),
     )
 
     def status(self, code: int, body: bytes) -> Status:
         """See `System`. A node leads if it names itself."""
         answer = _parsed(body)
-        if code != 200 and self.outcome(code, body).meaning is Meaning.LOGIN:
+        if code != 200 and self.outcome(code, body).meaning in UNKNOWN_CLIENT:
             # newer versions tell their status to users only
             raise StatusError(self.facts.advice[Meaning.LOGIN], foreign=False)
         header = answer.get("header")
@@ -155,7 +161,7 @@ class Etcd:
             text = line(body[:200].decode("utf-8", "replace"))
         for part, meaning, not_done in _OF_MESSAGE:
             if part in text:
-                return Outcome(meaning, not_done, text)
+                return Outcome(meaning, not_done, f"NOSPACE, {text}" if meaning is Meaning.FULL else text)
         if answer.get("code") in _WRONG_REQUEST:
             return Outcome(Meaning.REJECTED, True, text)
         return Outcome(Meaning.BUSY if text and "code" in answer else Meaning.FOREIGN, False, text)
@@ -167,6 +173,11 @@ class Etcd:
     def writer(self, namespace: str, beginning: str) -> Writer:
         """See `System`."""
         return _Writer(namespace, beginning)
+
+    def batch(self, entries: Sequence[Entry]) -> Request | None:
+        """See `System`."""
+        puts = [{"key": _key(f"{one.namespace}/{one.key}"), "value": _key(one.value)} for one in entries]
+        return _request("/v3/kv/txn", {"success": [{"request_put": put} for put in puts]})
 
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
@@ -200,7 +211,7 @@ class Etcd:
 
 
 def _key(text: str) -> str:
-    """A key as it stands in a body."""
+    """A key or a value as it stands in a body."""
     return b64encode(text.encode("utf-8", "surrogatepass")).decode()
 
 

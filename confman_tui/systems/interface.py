@@ -13,6 +13,9 @@ from typing import NamedTuple, Protocol, TypeVar
 
 T_co = TypeVar("T_co", covariant=True)
 
+BATCH_ENTRIES, BATCH_BYTES = 64, 256 * 1024
+"""What every system with transactions takes in one."""
+
 
 class Meaning(StrEnum):
     """What an answer means."""
@@ -39,6 +42,10 @@ class Meaning(StrEnum):
     """The system refuses this request, or fails on it."""
     FOREIGN = "foreign"
     """Nothing that this system answers."""
+
+
+UNKNOWN_CLIENT = (Meaning.LOGIN, Meaning.FORBIDDEN)
+"""What a request without a key or token is answered with: behind a client certificate, it is the latter."""
 
 
 class Outcome(NamedTuple):
@@ -209,6 +216,12 @@ class Facts:
     """Otherwise they are only beginnings of keys, and need not be created."""
     ignores_case: bool
     """Whether names of namespaces that differ in case mean the same one."""
+    longest_election_timeout_s: float
+    """How long a follower waits for its leader at most, with the system's defaults, in seconds."""
+    remarks: Mapping[int, str] = field(default_factory=dict)
+    """What limits a run's figures, by the least size of written values in bytes; 0: of every run."""
+    after_cleaning: str = ""
+    """What stays when all entries were removed, in words."""
     advice: Mapping[Meaning, str] = field(default_factory=dict)
     """What the user can do about a refused request, to stand behind a colon."""
 
@@ -233,6 +246,8 @@ class Metrics:
     path: str
     series: Mapping[str, Sequence[Series]]
     """By field of `confman_tui.cluster.metrics.totals.NodeTotals`: what is summed there."""
+    space: tuple[Series, Series] | None = None
+    """Bytes that the node may store, and those in use; None: there is no such limit."""
 
 
 class System(Protocol):
@@ -263,6 +278,10 @@ class System(Protocol):
 
     def writer(self, namespace: str, beginning: str) -> Writer:
         """Writes entries of this namespace whose keys begin so."""
+
+    def batch(self, entries: Sequence[Entry]) -> Request | None:
+        """Writes all these entries or none: up to `BATCH_ENTRIES`, whose values have `BATCH_BYTES` at most. None: the
+        system takes one at a time."""
 
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""

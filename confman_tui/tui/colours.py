@@ -49,7 +49,7 @@ STATE_HELP = {
     NodeState.FORMER_LEADER: "led before, and still names itself: neither leader nor follower",
     NodeState.FOLLOWER: "follows the serving leader",
     NodeState.FOLLOWER_OF_DEAD: "says ready, and names a leader that is gone",
-    NodeState.NOT_READY: "503: it knows no leader",
+    NodeState.NOT_READY: "it knows no leader, or has no vote",
     NodeState.STALE_LEADER: "says that it leads, in a term that is over",
     NodeState.REFUSED: "nothing listens on its port",
     NodeState.SILENT: "it accepts connections and does not answer",

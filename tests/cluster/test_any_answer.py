@@ -20,6 +20,7 @@ from confman_tui.cluster.lease import owners
 from confman_tui.cluster.removal import survey
 from confman_tui.cluster.seeding import reset_to_seeded
 from confman_tui.core.errors import ConfmanTuiError
+from confman_tui.systems.interface import Access, Account
 from tests.support.hostile_node import Reply, bomb, hostile
 from tests.support.keys import ADMIN
 from tests.support.polls import poll_once
@@ -42,9 +43,25 @@ ENTRY = st.fixed_dictionaries(
 CLUSTER = st.fixed_dictionaries(
     {}, optional={"cluster": st.fixed_dictionaries({}, optional=dict.fromkeys(("role", "leader", "term"), TEXT | JSON))}
 )
+NUMBER = st.sampled_from(["1", "0", "-1", "9" * 30]) | JSON
+CODED = st.sampled_from(["bi9r", "dg==", "/w==", "!", "n/k"]) | JSON
+PAIRS = st.lists(st.fixed_dictionaries({}, optional=dict.fromkeys(("key", "value", "Key", "Value"), CODED)), max_size=3)
+"""Entries of etcd and of Consul."""
+OF_ETCD = st.fixed_dictionaries(
+    {"header": st.fixed_dictionaries({}, optional=dict.fromkeys(("member_id", "revision"), NUMBER)) | JSON},
+    optional={
+        **dict.fromkeys(("leader", "raftTerm", "code"), NUMBER),
+        **dict.fromkeys(("version", "token", "message"), TEXT | st.just("etcdserver: invalid auth token")),
+        "kvs": PAIRS | JSON,
+        "responses": st.lists(NUMBER.map(lambda count: {"response_range": {"count": count}}) | JSON, max_size=5),
+    },
+)
+ACCESSES = st.sampled_from([Access(), Access(), Access("etcd"), Access("etcd", Account("u", ADMIN)), Access("consul")])
 BODIES = (
     st.binary(max_size=300)
-    | st.one_of(JSON, ENTRY, CLUSTER, st.lists(ENTRY, max_size=5)).map(lambda one: json.dumps(one).encode())
+    | st.one_of(JSON, ENTRY, CLUSTER, OF_ETCD, PAIRS, st.lists(ENTRY, max_size=5)).map(
+        lambda one: json.dumps(one).encode()
+    )
     | st.sampled_from([b"", b"[", b"[" * 50_000, b"[" + b"1" * 6000, b'[{"value":"' + b"x" * (3 << 20)])
 )
 FOREVER = st.sampled_from(
@@ -112,13 +129,15 @@ ASKS: list[Ask] = [
         lambda leader: client.put_namespace(leader, "n")
     ),
     lambda client, node: poll_once((node,), deadline_s=LIMIT_S),
+    lambda client, node: client.status(node),
+    lambda client, node: client.space_left(node),
     _each,
     _remember,
 ]
 
 
 @asynccontextmanager
-async def _scene(replies: list[Reply], light: bool) -> AsyncIterator[tuple[ConfmanClient, str]]:
+async def _scene(replies: list[Reply], light: bool, access: Access) -> AsyncIterator[tuple[ConfmanClient, str]]:
     """A node that gives these answers in turn, the last one again and again, beside another and a foreign server."""
     left = list(replies)
     places: dict[str, str] = {}
@@ -136,14 +155,14 @@ async def _scene(replies: list[Reply], light: bool) -> AsyncIterator[tuple[Confm
     async with hostile(choose) as node, hostile(choose) as other, hostile(Reply()) as foreign:
         places |= {"//{foreign}": foreign.url[5:], "{self}": node.url, "{other}": other.url, "{foreign}": foreign.url}
         nodes = (node.url, other.url)
-        async with ConfmanClient(ADMIN, nodes=nodes, timeout_s=LIMIT_S, light=light) as client:
+        async with ConfmanClient(ADMIN, nodes=nodes, timeout_s=LIMIT_S, light=light, access=access) as client:
             yield client, node.url
         assert foreign.server.connections == 0
 
 
-async def _ask(ask: Ask, replies: list[Reply], light: bool) -> None:
+async def _ask(ask: Ask, replies: list[Reply], light: bool, access: Access) -> None:
     shown = "an answer"
-    async with asyncio.timeout(DEADLINE_S), _scene(replies, light) as (client, node):
+    async with asyncio.timeout(DEADLINE_S), _scene(replies, light, access) as (client, node):
         try:
             await ask(client, node)
         except ConfmanTuiError as error:
@@ -164,9 +183,9 @@ def _fuzz(examples: int) -> None:
     ignored = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.function_scoped_fixture]
 
     @settings(max_examples=examples, deadline=None, suppress_health_check=ignored)
-    @given(st.sampled_from(ASKS), st.lists(REPLIES, min_size=1, max_size=3), st.booleans())
-    def any_answer_is_accepted_or_refused(ask: Ask, replies: list[Reply], light: bool) -> None:
-        run_stepped(_ask(ask, replies, light))
+    @given(st.sampled_from(ASKS), st.lists(REPLIES, min_size=1, max_size=3), st.booleans(), ACCESSES)
+    def any_answer_is_accepted_or_refused(ask: Ask, replies: list[Reply], light: bool, access: Access) -> None:
+        run_stepped(_ask(ask, replies, light, access))
 
     process = psutil.Process()
     before = process.memory_info().rss

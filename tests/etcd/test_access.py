@@ -34,7 +34,9 @@ class GuardedCluster(EtcdCluster):
 
     def _options(self, node: Node) -> dict[str, object]:
         given = {"trusted-ca-file": self._authority.file, "cert-file": self.certificate, "key-file": self.certificate}
-        return {**super()._options(node), **given, "client-cert-auth": "true"}
+        # unlike simple tokens, these expire while they are in use
+        tokens = {"auth-token": f"jwt,priv-key={self.certificate},sign-method=HS256,ttl=3s", "bcrypt-cost": 4}
+        return {**super()._options(node), **given, **tokens, "client-cert-auth": "true"}
 
     def post(self, path: str, **body: object) -> bool:
         """Whether a node did it."""
@@ -50,12 +52,10 @@ class GuardedCluster(EtcdCluster):
             connection.close()
 
     def want_users(self) -> None:
-        """From now on; ``bench`` may read everything, and write keys that begin with ``bench-``."""
+        """From now on; ``bench`` may read and write keys that begin with ``bench-``, and no others."""
         wait_for(partial(self.post, "role/add", name="bench"), "a leader")
-        ours, everything = (b"bench-", b"bench."), (b"\0", b"\0")
-        for kind, (first, end) in (("READWRITE", ours), ("READ", everything)):
-            keys = {"key": b64encode(first).decode(), "range_end": b64encode(end).decode()}
-            assert self.post("role/grant", name="bench", perm={"permType": kind, **keys})
+        keys = {"key": b64encode(b"bench-").decode(), "range_end": b64encode(b"bench.").decode()}
+        assert self.post("role/grant", name="bench", perm={"permType": "READWRITE", **keys})
         for user in ("root", "bench"):
             assert self.post("user/add", name=user, password=f"secret of {user}")
             assert self.post("user/grant", user=user, role=user)
@@ -66,12 +66,13 @@ def test_a_user_with_a_certificate_may_measure_and_others_are_told_what_is_missi
     authority = Authority(tmp_path)
     with GuardedCluster(authority) as cluster:
         cluster.want_users()
-        flags = ["--headless", "--scenario", "mixed-10u", "--duration", "1s", "--nodes", ",".join(cluster.urls)]
+        flags = ["--headless", "--scenario", "mixed-10u", "--duration", "5s", "--nodes", ",".join(cluster.urls)]
         trusted = [*flags, "--ca-file", str(authority.file)]
         known = [*trusted, "--cert", str(cluster.certificate)]
         done = run([*known, "--user", "bench"], tmp_path, CONFMAN_BENCH_PASSWORD="secret of bench")
         assert done.returncode == 0, done.stderr
         assert "0 lost" in done.stdout
+        assert "none failed" in done.stderr, "although its token expired"
         assert "secret of" not in done.stdout + done.stderr
         for arguments, password, words in (
             (trusted, "", "certificate"),

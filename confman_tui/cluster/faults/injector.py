@@ -64,7 +64,7 @@ class FaultInjector:
         Args:
             nodes: the configured nodes.
             control: causes the faults.
-            live: the nodes that answered as Confman does when last polled.
+            live: the nodes that answered as nodes when last polled.
             means: says which faults are possible.
             ended: the nodes whose process has ended, by a fault or by itself, as far as `control` knows: they can be
                 restarted whatever the cause was.
@@ -220,7 +220,9 @@ class FaultInjector:
             return  # the node is already away, so the cluster loses nothing more
         serving = self._serving()
         if node not in serving:
-            raise FaultRefusedError(f"{name} does not answer like a Confman node, so the process there is left alone")
+            raise FaultRefusedError(
+                f"{name} does not answer like a node of the cluster, so the process there is left alone"
+            )
         if len(serving) == 1 and kind in AWAY:
             raise FaultRefusedError(f"{name} is the last live node, and a cluster without any can't be measured")
 

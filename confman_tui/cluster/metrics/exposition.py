@@ -62,6 +62,11 @@ def parse(body: bytes, wanted: Mapping[str, Sequence[Series]]) -> NodeTotals:
     return NodeTotals(**found)  # type: ignore[arg-type]
 
 
+def gauge(body: bytes, series: Series) -> int:
+    """The present value of one metric in a node's answer; 0 if it is missing. Raises as `parse` does."""
+    return parse(body, {"pending": (series,)}).pending
+
+
 def _is_of(line: str, series: Series, is_histogram: bool) -> bool:
     if not line.startswith(series.name) or series.label not in line:
         return False

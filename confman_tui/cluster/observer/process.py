@@ -74,26 +74,6 @@ class Watch:
         self._writes = ReportedWrites(self._outbox, SharedWriteTimes(options.write_times), self._clock, self._on_sign)
         self._nodes = options.nodes
         tls, system = context_for(options.nodes, options.tls), SYSTEMS[options.access.system]
-        self._poller = Poller(
-            options.nodes,
-            self._on_poll,
-            poll_s=self._pace.polls_every(alert=True),
-            on_late=self._on_late,
-            clock=self._clock,
-            tls=tls,
-            system=system,
-        )
-        self._scraper = (
-            Scraper(
-                options.nodes,
-                lambda scrape: self._outbox.put(NodeScraped(scrape)),
-                clock=self._clock,
-                tls=tls,
-                metrics=system.metrics,
-            )
-            if options.metrics
-            else None
-        )
         timeout_s = options.probe_timeout_s
         self._client = ConfmanClient(
             options.api_key,
@@ -103,6 +83,28 @@ class Watch:
             tls=tls,
             light=True,
             access=options.access,
+        )
+        self._poller = Poller(
+            options.nodes,
+            self._on_poll,
+            poll_s=self._pace.polls_every(alert=True),
+            on_late=self._on_late,
+            clock=self._clock,
+            tls=tls,
+            system=system,
+            identify=self._client.headers_instead_of,
+        )
+        self._scraper = (
+            Scraper(
+                options.nodes,
+                lambda scrape: self._outbox.put(NodeScraped(scrape)),
+                clock=self._clock,
+                tls=tls,
+                metrics=system.metrics,
+                identity=system.headers(options.api_key),
+            )
+            if options.metrics
+            else None
         )
         others = self._machine.names.others
         self._client.know_others(others)

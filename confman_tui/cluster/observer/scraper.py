@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
 
 import httpx
@@ -37,9 +37,13 @@ class _NoMetricsError(Exception):
 class _NodeScraper:
     """Scrapes one node, each time over a new connection, since servers close connections that are idle for seconds."""
 
-    def __init__(self, node: str, clock: Clock, tls: ssl.SSLContext, metrics: Metrics) -> None:
+    def __init__(
+        self, node: str, clock: Clock, tls: ssl.SSLContext, metrics: Metrics, identity: Mapping[str, str]
+    ) -> None:
         self.node = node
         self._metrics = metrics
+        self._identity = identity
+        self._headers = {"Accept": "text/plain", "Accept-Encoding": "identity", "Connection": "close"}
         self.busy = False
         """Whether it is being scraped or is about to be."""
         self._clock = clock
@@ -78,10 +82,12 @@ class _NodeScraper:
 
     async def _ask(self) -> bytes:
         """The body of its answer. Raises _NoMetricsError, TimeoutError, httpx.HTTPError."""
-        headers = {"Accept": "text/plain", "Accept-Encoding": "identity", "Connection": "close"}
-        request = httpx.Request("GET", self.node + self._metrics.path, headers=headers)
-        # A bare transport follows no redirects and sends no API key.
+        request = httpx.Request("GET", self.node + self._metrics.path, headers=self._headers)
+        # A bare transport follows no redirects, and the key goes only to a node that asks for it.
         response = await self._transport.handle_async_request(request)
+        if response.status_code in (401, 403) and self._identity.keys() - self._headers.keys():
+            self._headers = {**self._identity, **self._headers}
+            return await self._ask()
         if response.status_code != 200:
             raise _NoMetricsError(f"answers {response.status_code} at {self._metrics.path}")
         if compression := compression_of(response.headers):
@@ -103,6 +109,7 @@ class Scraper:
         clock: Clock,
         tls: ssl.SSLContext | None,
         metrics: Metrics,
+        identity: Mapping[str, str] | None = None,
     ) -> None:
         """
         Args:
@@ -111,9 +118,10 @@ class Scraper:
             clock: the program's.
             tls: which certificates are accepted; None: none.
             metrics: what the nodes have.
+            identity: headers with the key, for nodes that want it.
         """
         tls = tls if tls is not None else plain_context()
-        self._nodes = {node: _NodeScraper(node, clock, tls, metrics) for node in nodes}
+        self._nodes = {node: _NodeScraper(node, clock, tls, metrics, identity or {}) for node in nodes}
         self._report = report
         self._clock = clock
         self._next: asyncio.TimerHandle | None = None

@@ -34,7 +34,7 @@ def _watch(watch: Watch | None) -> str | None:
 
 def _cluster(run: Manifest) -> str:
     if not run.cluster.demo:
-        return "a Confman cluster"
+        return f"a cluster of {run.cluster.system}"
     return f"the demo cluster{', fsync' if run.cluster.fsync else ''}"
 
 
@@ -59,7 +59,9 @@ _MUST_AGREE: dict[str, _Property] = {
     "watch": lambda run: _watch(run.watch),
     "cluster": _cluster,
     "nodes": lambda run: f"{len(run.cluster.nodes)}" if run.cluster.nodes else None,
-    "Confman's version": lambda run: run.cluster.server_version or None,
+    "system": lambda run: run.cluster.system,
+    "--consistency": lambda run: run.cluster.consistency if run.reads else None,
+    "the nodes' version": lambda run: run.cluster.server_version or None,
     "machine's cores": lambda run: None if run.machine.cores is None else f"{run.machine.cores}",
     "machine's processor": lambda run: run.machine.model or None,
     "machine's kernel": lambda run: run.machine.kernel or None,

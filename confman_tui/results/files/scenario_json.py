@@ -97,6 +97,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "outages": [{**_timed(one, "start"), "fault": _timed(one.fault, "at")} for one in result.outages],
         "strict": result.strict,
         "strict_reads": result.strict_reads,
+        "remarks": list(result.remarks),
         "troubles": to_json(result.troubles),
     }
 

@@ -73,6 +73,8 @@ def settings_table(data: RunData) -> Table | None:
     cluster = part_of(data.document, "cluster")
     if nodes := nodes_of(data):
         rows.append(("nodes", ", ".join(short_node(node) for node in nodes)))
+    if cluster.get("system"):
+        rows.append(("system", _text(cluster["system"])))
     if cluster.get("leader"):
         rows.append(("leader at the end", _text(f"{short_node(str(cluster['leader']))}, term {cluster.get('term')}")))
     if cluster.get("insecure") is True:
@@ -186,7 +188,7 @@ def limits_of(data: RunData) -> list[str]:
     result = data.result
     found: list[str] = []
     nodes = nodes_of(data)
-    if part_of(data.document, "settings").get("demo") is True:
+    if part_of(data.document, "settings").get("demo") is True and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
     if nodes and all(_host(node) in _LOOPBACK for node in nodes):
         found.append("Nodes and load shared one machine: each takes processor time from the other.")

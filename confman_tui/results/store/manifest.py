@@ -61,6 +61,10 @@ class Cluster(msgspec.Struct, frozen=True, kw_only=True):
     """Whether the demo cluster waited for its disks; None on any other."""
     server_version: str = ""
     """Version of the server; empty if it does not report one."""
+    system: str = "Confman"
+    """What the nodes are. Runs that don't say it are Confman's."""
+    consistency: str = ""
+    """What reads asked for; empty where the nodes decide."""
 
 
 class Figures(msgspec.Struct, frozen=True, kw_only=True):

@@ -12,7 +12,7 @@ from confman_tui.results.formatting import milliseconds, one_line, per_cent, sec
 from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.results.statistics.opening import opening_matters
 from confman_tui.results.statistics.repeats import added_verdicts
-from confman_tui.settings.payload_kinds import BLOB_BYTES, KIND_WORDS, PayloadKind
+from confman_tui.settings.payload_kinds import KIND_WORDS, PayloadKind
 from confman_tui.settings.scenarios import Reads
 
 READS_WORDS = {
@@ -85,14 +85,9 @@ def users_note(result: ScenarioResult) -> str:
 
 
 def payload_note(result: ScenarioResult) -> str:
-    """A remark about unusual values: another kind, or a size that Confman stores as blobs."""
-    if not result.outcome.writes_ok:
-        return ""
+    """A remark about values of an unusual kind."""
     kind = result.payload_kind
-    parts = [KIND_WORDS[kind]] if kind is not None and kind is not PayloadKind.RANDOM else []
-    if result.payload_bytes >= BLOB_BYTES:
-        parts.append("values of 64 KiB and more, which Confman keeps as blobs: slower by far")
-    return "; ".join(parts)
+    return KIND_WORDS[kind] if result.outcome.writes_ok and kind not in (None, PayloadKind.RANDOM) else ""
 
 
 def timeout_note(result: ScenarioResult) -> str:
@@ -194,10 +189,9 @@ def watch_line(result: ScenarioResult) -> str:
 
 
 def store_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """What an acknowledged write of the demo cluster means, with and without ``--demo-fsync``, as far as the results
-    need it."""
+    """What limits the figures on their system, and what an acknowledged write of the demo cluster means."""
     ways = {result.fsync for result in results}
-    lines = []
+    lines = list(dict.fromkeys(text for result in results for text in result.remarks))
     if False in ways:
         lines.append(
             "demo cluster: an acknowledged write is with the kernels of a majority of the nodes (no --demo-fsync)"

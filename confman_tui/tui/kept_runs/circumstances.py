@@ -67,7 +67,7 @@ def _measured_on(run: Manifest) -> Iterator[tuple[str, str]]:
         yield "cluster", f"the demo cluster of {len(cluster.nodes)} nodes"
     elif cluster.nodes:
         yield "cluster", ", ".join(cluster.nodes)
-    yield "server", cluster.server_version
+    yield "server", f"{cluster.system} {cluster.server_version}"
     if cluster.fsync is not None:
         yield "fsync", "nodes waited for their disks" if cluster.fsync else "nodes did not wait for their disks"
     yield "tier", run.tier

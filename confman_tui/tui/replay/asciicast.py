@@ -15,7 +15,6 @@ from textual.strip import Strip
 
 from confman_tui.tui.escape_codes import SegmentWriter
 
-MEDIA_SUFFIX = ".cast"
 _BEGIN = "\x1b[?25l\x1b[0m\x1b[2J\x1b[H"
 """No cursor, no colours, an empty screen (xterm's control sequences)."""
 _END = "\x1b[0m\x1b[?25h"

@@ -35,6 +35,8 @@ BEFORE_S, AFTER_S = 1.0, 6.0
 """Seconds around a mark that count as near."""
 GRAPHS_S = 5.0
 """Longest wait for a frame's graphs."""
+_LOGGED_EVERY = 50
+"""Frames between two lines of progress in a log."""
 _LOOK_S = 0.004
 _LONGEST_WORDS = 200
 
@@ -51,8 +53,7 @@ def run_export(settings: Settings) -> tuple[str, int]:
     title = f"{run.manifest.scenario} · {run.id}"
     # the default keys, so that recordings match the help whatever the user's own keymap is
     options = replace(options_of(settings, run), keymap={}, remember_theme=None)
-    report = _progress if sys.stderr.isatty() else lambda done, of: None
-    cast = asyncio.run(record(recording, options, settings.size, title, f"{PROGRAM} replay {run.id}", report))
+    cast = asyncio.run(record(recording, options, settings.size, title, f"{PROGRAM} replay {run.id}", _progress))
     if recording.remark:
         sys.stderr.write(f"{PROGRAM}: {clean(recording.remark, 400)}\n")
     if settings.output == STDOUT:
@@ -64,7 +65,10 @@ def run_export(settings: Settings) -> tuple[str, int]:
 
 
 def _progress(done: int, of: int) -> None:
-    sys.stderr.write(f"\r{PROGRAM}: frame {done} of {of}" + ("\n" if done == of else ""))
+    if sys.stderr.isatty():
+        sys.stderr.write(f"\r{PROGRAM}: frame {done} of {of}" + ("\n" if done == of else ""))
+    elif done % _LOGGED_EVERY == 0:
+        sys.stderr.write(f"{PROGRAM}: frame {done} of {of}\n")
     sys.stderr.flush()
 
 

@@ -123,7 +123,7 @@ def test_the_program_ends_and_the_paused_node_is_resumed(end: str) -> None:
         wait_for(lambda: not psutil.pid_exists(guard) or psutil.Process(guard).status() == psutil.STATUS_ZOMBIE)
 
 
-def test_theguard_outlives_what_a_terminal_sends() -> None:
+def test_the_guard_outlives_what_a_terminal_sends() -> None:
     control = UsersNodes()
     with listener() as (node, process):
         control.pause(node)
@@ -139,7 +139,7 @@ def test_theguard_outlives_what_a_terminal_sends() -> None:
         wait_for(lambda: not stopped(process))
 
 
-def test_a_killedguard_is_replaced_before_the_next_pause(control: UsersNodes) -> None:
+def test_a_killed_guard_is_replaced_before_the_next_pause(control: UsersNodes) -> None:
     with listener() as (node, process):
         control.pause(node)
         first = control.guard.pid

@@ -40,7 +40,8 @@ _KEYS = {
         "uncorrected not_started schedule_lag_s error_texts start end stopped_early invalid note opening "
         "request_timeout_s fsync warmup_s repeats repeated comparison generator_bound generator watch version cluster "
         "thresholds histograms settings versions machine run_id payload_kind reads_verdict faults fault_schedule "
-        "election_causes returns availability node_metrics state exit_code reasons strict strict_reads troubles outages"
+        "election_causes returns availability node_metrics state exit_code reasons strict "
+        "strict_reads remarks troubles outages"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
     "too_large out_of_files this_machine error_status other",
@@ -70,7 +71,7 @@ _KEYS = {
     "comparison.changes": "measure before after change noise within_noise",
     "generator_bound": "seconds reason advice since",
     "outages": "start seconds uncertainty_s fault cause lasting",
-    "outages.fault": "kind node at by amount",
+    "outages.fault": "kind node at by amount command",
     "generator": (
         "engine_cpu engine_wait worker_cpu_max worker_wait_max program_cpu machine_cpu hub_lag_ms "
         "conductor_lag_ms screen_lag_ms in_flight oldest_in_flight_s worker_cpu node_cpu"
@@ -87,7 +88,7 @@ _KEYS = {
         "writes_failed election_s new_leader over"
     ),
     "availability": "node unserved_s times basis reads_failed",
-    "faults": "kind node offset_s by amount step planned_s not_done",
+    "faults": "kind node offset_s by amount step planned_s not_done command",
     "reasons": "exit_code word text",
     "troubles": "code text word",
     "thresholds": "expression state unit limit value why aborted",

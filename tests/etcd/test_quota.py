@@ -1,0 +1,45 @@
+"""A cluster with little space: the program never uses it up."""
+
+import json
+from urllib.request import urlopen
+
+import pytest
+
+from confman_tui.demo.etcd import EtcdCluster
+from tests.support.program import run
+from tests.support.waiting import DEADLINE_S
+
+pytestmark = pytest.mark.etcd
+
+
+class SmallCluster(EtcdCluster):
+    def _options(self, node):
+        return {**super()._options(node), "quota-backend-bytes": 16 * 1024**2}
+
+
+@pytest.fixture
+def nodes():
+    with SmallCluster(election_timeout_ms=(500, 1000)) as cluster:
+        assert cluster.wait_ready(DEADLINE_S)
+        yield ["--nodes", ",".join(cluster.urls)]
+        with urlopen(f"{cluster.urls[0]}/v3/maintenance/alarm", b"{}") as answer:
+            assert "alarms" not in json.load(answer)
+
+
+def test_what_would_not_fit_is_refused(nodes, tmp_path):
+    for what, arguments in {
+        "seeding": "--headless --payload 1MB",
+        "the sweep": "sweep --entries 100,50000",
+        "write-10u": "--headless --scenario write-10u --duration 1h",
+    }.items():
+        done = run([*arguments.split(), *nodes], tmp_path)
+        assert done.returncode == 2, done.stderr
+        assert f"confman-tui: {what} would take up to" in done.stderr
+        assert "until etcd compacts" in done.stderr
+
+
+def test_a_run_without_pauses_is_stopped_in_time(nodes, tmp_path):
+    done = run(["--headless", "--scenario", "write-stress-10u", "--duration", "1h", *nodes], tmp_path)
+    assert done.returncode == 0, done.stderr
+    for words in ("about to use up the cluster's quota", "JSON gateway", "0 lost"):
+        assert words in done.stdout
