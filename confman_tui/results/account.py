@@ -13,6 +13,7 @@ from enum import StrEnum
 from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteWindow
 from confman_tui.cluster.node_return import NodeReturn
 from confman_tui.cluster.states import ClusterView, NodeState
+from confman_tui.cluster.watched import Watched
 from confman_tui.results.cluster_events import (
     ClusterChanged,
     ElectionMeasured,
@@ -58,6 +59,7 @@ class Account:
         """The periods without writes that are over."""
         self.open_window: WriteWindow | None = None
         """The latest one that lasted when an event came."""
+        self.watched = Watched()
         self.changes: list[Change] = []
         self._now: dict[str, NodeState | str | int | None] = {}
 
@@ -67,6 +69,7 @@ class Account:
             case FaultCaused(fault):
                 self.faults.append(fault)
             case ElectionMeasured(new):
+                self.watched.take(new)
                 known = [one for one in self.elections if one.origin != new.origin]
                 self.elections = sorted([*known, new], key=lambda one: one.origin)
             case ReturnMeasured(back):
@@ -77,6 +80,7 @@ class Account:
             case WritesAcknowledged(open_window=window) if window is not None:
                 self.open_window = window
             case ClusterChanged(view):
+                self.watched.take(view)
                 self._view(view)
 
     def _view(self, view: ClusterView) -> None:
@@ -152,8 +156,10 @@ class Kind(StrEnum):
     OUTAGE = "outage"
     """Writes became impossible."""
     RETURN = "return"
+    LOAD = "load"
+    """The rate was changed, or the generator became the limit."""
     OTHER = "other"
-    """The rate was changed, writes were stuck, or the generator became the limit."""
+    """Writes were stuck, or a command for a fault had its effect."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -176,10 +182,14 @@ def _happened(result: ScenarioResult, name: Name) -> Iterator[Happening]:
         fault = Fault(one.kind, one.node, started - result.warmup_s + one.offset_s, one.by, one.amount)
         missed = f" was not possible: {one.not_done}" if one.not_done else ""
         yield Happening(fault.at, Kind.FAULT, fault_words(fault, name) + missed)
+        if (ran := one.command) is not None:
+            for after_s, words in ((ran.returned_s, ran.problem or "returned"), (ran.seen_s, "was seen to work")):
+                if after_s is not None:
+                    yield Happening(fault.at - one.offset_s + after_s, Kind.OTHER, f"the command {words}: {ran.line}")
     for changed in result.rate_changes:
-        yield Happening(started + changed.after_s, Kind.OTHER, f"rate {changed.rate:g}/s")
+        yield Happening(started + changed.after_s, Kind.LOAD, f"rate {changed.rate:g}/s")
     if (bound := result.generator_bound) is not None and bound.since is not None:
-        yield Happening(bound.since, Kind.OTHER, f"generator-bound: {bound.reason}")
+        yield Happening(bound.since, Kind.LOAD, f"generator-bound: {bound.reason}")
     yield from happenings(result.elections, result.outages, result.returns, name)
 
 
@@ -245,7 +255,8 @@ def outage_cause(outage: Outage, name: Name = short_node) -> str:
 
 def return_words(back: NodeReturn, name: Name = short_node) -> str:
     """``127.0.0.1:6100 back: answers after 0.02 s, …, caught up after 0.11 s; writes at 62 % for 1.4 s``."""
-    return f"{name(back.node)} back: {'; '.join(filter(None, (steps_words(back), cost_words(back))))}"
+    cost = cost_words(back) if back.over else "the run ended before its cost was known"
+    return f"{name(back.node)} back: {'; '.join(filter(None, (steps_words(back), cost)))}"
 
 
 def steps_words(returned: NodeReturn) -> str:

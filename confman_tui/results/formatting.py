@@ -1,4 +1,4 @@
-"""Formats numbers and times for files and tables."""
+"""How each kind of figure is written, for files, tables, the log and the screen."""
 
 from __future__ import annotations
 
@@ -7,6 +7,9 @@ from datetime import datetime
 from textwrap import wrap
 
 from confman_tui.cluster.node_names import full_name
+
+NOTHING = "-"
+"""Stands for a figure that is not known."""
 
 
 def iso(at: float, timespec: str = "milliseconds", first: float | None = None) -> str:
@@ -74,3 +77,49 @@ def one_line(text: str, longest: int = 200) -> str:
 def wrapped(text: str, width: int = 100) -> str:
     """A sentence in lines of at most ``width`` columns, the further ones indented."""
     return "\n".join(wrap(one_line(text, 2000), width, subsequent_indent="    ")) if text.strip() else ""
+
+
+def count(number: int | None) -> str:
+    """A whole number with thousands separators: ``12,345``."""
+    return NOTHING if number is None else f"{number:,}"
+
+
+def rate(per_second: float | None) -> str:
+    """Requests per second: one decimal below a thousand, none above."""
+    if per_second is None:
+        return NOTHING
+    return f"{per_second:.1f}" if per_second < 999.95 else f"{per_second:,.0f}"
+
+
+def asked(per_second: float) -> str:
+    """The target rate: ``500/s``, ``0.5/s``, ``665.5/s``, ``1,000/s``."""
+    text = (
+        f"{per_second:,.0f}" if per_second >= 1000 else f"{per_second:.1f}" if per_second >= 10 else f"{per_second:.2f}"
+    )
+    return f"{text.rstrip('0').rstrip('.') if '.' in text else text}/s"
+
+
+def short_seconds(seconds: float) -> str:
+    """A duration: ``1.62 s``, ``12.3 s``, ``2 min 5 s``."""
+    if seconds < 9.995:
+        return f"{max(0.0, seconds):.2f} s"
+    if seconds < 60:
+        return f"{seconds:.1f} s"
+    minutes, rest = divmod(int(seconds), 60)
+    if minutes < 60:
+        return f"{minutes} min {rest} s"
+    hours, minutes = divmod(minutes, 60)
+    return f"{hours} h {minutes} min"
+
+
+def clock_time(at: float, pattern: str = "%H:%M:%S") -> str:
+    """A moment in local time; ``-`` if this machine's calendar does not include it."""
+    try:
+        return datetime.fromtimestamp(at).astimezone().strftime(pattern)
+    except (OverflowError, OSError, ValueError):
+        return "-"
+
+
+def hundredths(value: float | None) -> str:
+    """Seconds in a table, without the unit."""
+    return NOTHING if value is None else f"{value:.2f}"

@@ -7,13 +7,20 @@ from statistics import median
 
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.write_verdict import Verification
-from confman_tui.results.formatting import milliseconds, seconds, sensible
+from confman_tui.results.formatting import milliseconds, rate, seconds
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.statistics.repeats import added_verdicts, typical
+from confman_tui.results.tables.model import Tone
 from confman_tui.results.tables.series_table import verdict_of as shape_of
-from confman_tui.results.verdict import Verdict, verdict_of
+from confman_tui.results.verdict import State, Verdict, verdict_of
 from confman_tui.settings.fault_kinds import FaultKind
 
+TONES: dict[State, Tone] = {
+    State.PASSED: "good",
+    State.FAILED: "bad",
+    State.MARKED: "warn",
+    State.NOT_JUDGED: "warn",
+}
 _DONE = {FaultKind.KILL: "killed", FaultKind.PAUSE: "paused", FaultKind.ISOLATE: "isolated"}
 _BY = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
 
@@ -34,7 +41,7 @@ def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
     """The figures that matter most, in words."""
     match ended:
         case ScenarioResult():
-            yield f"{sensible(typical(ended, 'rps') or ended.outcome.rps)} req/s"
+            yield f"{rate(typical(ended, 'rps') or ended.outcome.rps)} req/s"
             if (p99 := typical(ended, "p99_us")) is not None:
                 yield f"p99 {milliseconds(p99)} ms"
             if len(ended.repeats) > 1:

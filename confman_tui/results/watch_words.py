@@ -28,3 +28,9 @@ def watch_headline(watched: Watched, now: float) -> str:
     leaderless = f"{seconds(without)} without a leader" if without else "never without a leader"
     when = since(watched.began, now) if watched.began is not None else "so far"
     return f"{many or 'no'} election{'s' * (many != 1)} {when}{causes}, {leaderless}"
+
+
+def pace_words(poll_s: float, alert_s: float, probe_s: float | None) -> str:
+    """``polls every 250 ms (alert 50 ms), probe as needed``."""
+    probe = "as needed" if probe_s is None else f"every {probe_s * 1000:g} ms" if probe_s else "off"
+    return f"polls every {poll_s * 1000:g} ms (alert {alert_s * 1000:g} ms), probe {probe}"

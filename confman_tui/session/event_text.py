@@ -6,19 +6,29 @@ nodes: a log uses whole addresses, the screen only ports.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Collection
 from dataclasses import dataclass
 from enum import StrEnum
 
-from confman_tui.cluster.elections import Election, ElectionCause, Fault
+from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.node_return import NodeReturn
 from confman_tui.cluster.reads.judgement import ReadsVerdict
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.cluster.write_verdict import Verification
-from confman_tui.core.errors import EXIT_UNJUDGED
-from confman_tui.results.account import cause_words, cost_words, steps_words, stuck_words
+from confman_tui.results import formatting
+from confman_tui.results.account import (
+    Name,
+    cause_words,
+    cost_words,
+    election_words,
+    fault_words,
+    led_at,
+    steps_words,
+    stuck_words,
+)
+from confman_tui.results.headline import headline
 from confman_tui.results.late_phantoms import late_words
-from confman_tui.results.model import ScenarioResult
+from confman_tui.results.model import ScenarioResult, Series
 from confman_tui.results.tables.read_words import read_check_words, stale_words
 from confman_tui.results.tables.sentences import (
     acknowledged_words,
@@ -27,9 +37,8 @@ from confman_tui.results.tables.sentences import (
     reads_words,
     timeout_note,
 )
-from confman_tui.results.tables.series_table import verdict_of
 from confman_tui.results.thresholds.words import count_words, failure_words
-from confman_tui.session import figures
+from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import (
     ConfirmationNeeded,
     DeferredRunDropped,
@@ -60,10 +69,7 @@ from confman_tui.session.events import (
     VerificationEnded,
     WindowClosed,
 )
-from confman_tui.settings.fault_kinds import done_words
-
-Name = Callable[[str | None], str]
-"""A front end's name for a node (base URL); None: an unknown node."""
+from confman_tui.settings.scenarios import DRILL_NAME
 
 
 class Topic(StrEnum):
@@ -102,8 +108,8 @@ def line_of(event: Event, name: Name, known: Collection[float], now: float) -> E
         case FaultCaused(fault):
             return EventLine(fault.at, "⚑", fault_words(fault, name), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:
-            wanted = f" ({figures.count(window.intended)} wanted)" if window.intended else ""
-            text = f"writes again after {figures.short_seconds(window.end - window.start)} without{wanted}"
+            text = f"writes again after {formatting.short_seconds(window.seconds or 0.0)} without"
+            text += f" ({window.intended:,} were due meanwhile)" if window.intended else ""
             return EventLine(window.end, "↻", text, Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured(election, freed=True):
             return EventLine(now, "…", stuck_words(election, name), Topic.CLUSTER, Level.WARNING)
@@ -111,8 +117,10 @@ def line_of(event: Event, name: Name, known: Collection[float], now: float) -> E
             return EventLine(
                 now, "◔", f"election of {name(election.new_leader)}: {cause_words(election)}", Topic.CLUSTER
             )
-        case ElectionMeasured(election):
-            return _recovery(election) if election.origin in known else _election(election, name)
+        case ElectionMeasured(election) if election.origin in known:
+            return _recovery(election)
+        case ElectionMeasured(one):
+            return EventLine(led_at(one), "◔", election_words(one, name), Topic.CLUSTER, election_level(one))
         case ReturnMeasured(returned):
             return _return(returned, name)
         case VerificationEnded(scenario, result):
@@ -151,7 +159,7 @@ def _run_line(event: Event, name: Name, now: float) -> EventLine | None:
         case RunDeferred() | DeferredRunDropped():
             return EventLine(event.at, "·", deferred_words(event), Topic.RUNS)
         case RateChanged():
-            text = f"rate {figures.asked(event.rate)}, was {figures.asked(event.before)}"
+            text = f"rate {formatting.asked(event.rate)}, was {formatting.asked(event.before)}"
             return EventLine(event.at, "⇅", text, Topic.RUNS)
         case ScenarioEnded(result):
             return _scenario_ended(result)
@@ -165,16 +173,13 @@ def _run_line(event: Event, name: Name, now: float) -> EventLine | None:
         case DrillRoundEnded(ended):
             return _round(ended, name, now)
         case DrillEnded():
-            level = Level.INFO if event.exit_code == 0 else Level.ERROR
-            level = Level.WARNING if event.exit_code == EXIT_UNJUDGED else level
-            return EventLine(now, "◆", f"drill over: {event.verdict}", Topic.RUNS, level)
+            return EventLine(now, "◆", headline(event, "drill"), Topic.RUNS, _level(event))
         case SweepRefused():
             return EventLine(event.at, "▲", refused_words(event), Topic.PROBLEMS, Level.WARNING)
         case ConfirmationNeeded(volume):
             return EventLine(event.at, "▲", f"not seeded unless confirmed: {volume}", Topic.PROBLEMS, Level.WARNING)
         case SeriesEnded(series):
-            words = "; ".join(verdict_of(series)) or "nothing to compare"
-            return EventLine(now, "◆", f"series over: {words}", Topic.RUNS)
+            return EventLine(now, "◆", headline(series, "series"), Topic.RUNS, _level(series))
         case _:
             return None
 
@@ -192,14 +197,9 @@ def deferred_words(event: RunDeferred | DeferredRunDropped) -> str:
 def refused_words(event: SweepRefused) -> str:
     """``no sweep: the cluster holds 5,812 entries, 100 of them seeded, and 5,000 were the most asked for``."""
     return (
-        f"no sweep: the cluster holds {figures.count(event.held)} entries, {figures.count(event.seeded)} of them "
-        f"seeded, and {figures.count(event.largest)} were the most asked for"
+        f"no sweep: the cluster holds {formatting.count(event.held)} entries, {formatting.count(event.seeded)} of them "
+        f"seeded, and {formatting.count(event.largest)} were the most asked for"
     )
-
-
-def fault_words(fault: Fault, name: Name) -> str:
-    """``kill :6100 (you)``, ``slow :6100 by 200 ms (schedule)``."""
-    return f"{done_words(fault.kind, name(fault.node), fault.amount)} ({fault.by})"
 
 
 def _fact(fact: Fact, name: Name) -> EventLine:
@@ -228,26 +228,6 @@ def _fact(fact: Fact, name: Name) -> EventLine:
     return EventLine(at, glyph, text, Topic.CLUSTER, level)
 
 
-def _election(election: Election, name: Name) -> EventLine:
-    steps = (election.lost_s, election.serving_s, election.agree_s, election.first_write_s)
-    at = election.origin + max((after for after in steps if after is not None), default=0.0)
-    if election.new_leader is None:
-        return EventLine(at, "◔", "election without a winner", Topic.CLUSTER, Level.WARNING)
-    serving, first = election.serving_s, election.first_write_s
-    known = []
-    # A write can be acknowledged before the next poll shows the new leader.
-    if serving is not None and (first is None or serving < first):
-        known.append(f"serving after {figures.short_seconds(serving)}")
-    if first is not None:
-        known.append(f"writing after {figures.short_seconds(first)}")
-    leader = name(election.new_leader)
-    what = f"{leader} leads on in term {election.term_after}" if election.stalled else f"election of {leader}"
-    text = f"{what}: {', '.join(known)}".removesuffix(": ")
-    if election.cause not in (None, ElectionCause.INJECTED):
-        text += f"; {cause_words(election)}"
-    return EventLine(at, "◔", text, Topic.CLUSTER, election_level(election))
-
-
 def election_level(election: Election) -> Level:
     """A spurious election, and one without a winner, are more than news."""
     worse = election.new_leader is None or election.cause is ElectionCause.SPURIOUS
@@ -268,15 +248,15 @@ def _recovery(election: Election) -> EventLine | None:
     if election.recover90_s is None:
         return None
     at = election.origin + election.recover90_s
-    return EventLine(at, "↗", f"back at 90 % after {figures.short_seconds(election.recover90_s)}", Topic.CLUSTER)
+    return EventLine(at, "↗", f"back at 90 % after {formatting.short_seconds(election.recover90_s)}", Topic.CLUSTER)
 
 
 def _started(event: ScenarioStarted) -> str:
     people = "1 user" if event.users == 1 else f"{event.users} users"
     if event.rate is not None:
-        people += f", {figures.asked(event.rate)}"
+        people += f", {formatting.asked(event.rate)}"
     span = "until stopped" if event.duration_s is None else f"{event.duration_s:.0f} s"
-    parts = [people, span, f"{figures.count(event.entries_before)} entries"]
+    parts = [people, span, f"{formatting.count(event.entries_before)} entries"]
     parts += [words] if (words := reads_words(event.reads)) else []
     parts += [event.step] if event.step else []
     parts += [f"run {event.run} of {event.runs}"] if event.runs > 1 else []
@@ -284,24 +264,16 @@ def _started(event: ScenarioStarted) -> str:
     return f"{event.name} started: {', '.join(parts)}"
 
 
+def _level(ended: ScenarioResult | DrillEnded | Series) -> Level:
+    return {State.PASSED: Level.INFO, State.FAILED: Level.ERROR}.get(verdict_of(ended).state, Level.WARNING)
+
+
 def _scenario_ended(result: ScenarioResult) -> EventLine:
-    outcome = result.outcome
-    word = "stopped" if outcome.stopped_early else "done"
-    failed = f"{figures.count(outcome.failures)} failed" if outcome.failures else "none failed"
-    p99 = figures.milliseconds(outcome.p99_us)
-    text = f"{result.name} {word}: {figures.rate(outcome.rps)} req/s, p99 {p99} ms, {failed}"
-    if outcome.not_started:
-        text += f", {figures.count(outcome.not_started)} never began"
-    notes = [result.note, timeout_note(result), comparison_line(result, short=True)]
-    if result.generator_bound is not None:
-        notes.append(f"generator-bound for {result.generator_bound.seconds} s")
-    text = " · ".join([text, *(note for note in notes if note)])
-    if thresholds := count_words(result.thresholds):
-        text += f" · {thresholds}"
-    level = Level.INFO if outcome.reads_ok + outcome.writes_ok else Level.ERROR
-    if level is Level.INFO and (outcome.not_started or any(one.failed for one in result.thresholds)):
-        level = Level.WARNING
-    return EventLine(outcome.ended, "■", text, Topic.RUNS, level)
+    outcome, name = result.outcome, "the drill's load" if result.of_scenario == DRILL_NAME else result.name
+    notes = [f"{outcome.not_started:,} never began" * bool(outcome.not_started), result.note, timeout_note(result)]
+    notes += [comparison_line(result, short=True), count_words(result.thresholds)]
+    text = " · ".join([headline(result, name), *(note for note in notes if note and note != "stopped early")])
+    return EventLine(outcome.ended, "■", text, Topic.RUNS, _level(result))
 
 
 def _verification(scenario: str, result: Verification, now: float) -> EventLine:
@@ -314,13 +286,13 @@ def _verification(scenario: str, result: Verification, now: float) -> EventLine:
         return EventLine(now, "·", f"{scenario} not verified: {note}", Topic.RUNS, level)
     note = f"; {result.note}" if result.note else ""
     if result.passed:
-        stale = f", {figures.count(result.stale)} stale" if result.stale else ""
-        read = f"{figures.count(result.checked)} writes read back {nodes_words(result)}".rstrip()
+        stale = f", {formatting.count(result.stale)} stale" if result.stale else ""
+        read = f"{formatting.count(result.checked)} writes read back {nodes_words(result)}".rstrip()
         read += f", {acknowledged_words(result)}"
         level = Level.WARNING if result.stale or result.without else Level.INFO
-        return EventLine(now, "✓", f"{scenario} verified: {read}, 0 lost{stale}{note}", Topic.RUNS, level)
-    diverged = f"{figures.count(result.diverged)} DIVERGED, " if result.diverged else ""
-    counts = f"{figures.count(result.lost)} LOST, {diverged}{figures.count(result.phantom)} phantom writes"
+        return EventLine(now, "✓", f"{scenario} verified: 0 lost{stale}, {read}{note}", Topic.RUNS, level)
+    diverged = f"{formatting.count(result.diverged)} DIVERGED, " if result.diverged else ""
+    counts = f"{formatting.count(result.lost)} LOST, {diverged}{formatting.count(result.phantom)} phantom writes"
     text = f"{scenario}: {counts}{', read back' * bool(result.nodes)} {nodes_words(result)}".rstrip() + note
     return EventLine(now, "✗", text, Topic.PROBLEMS, Level.ERROR)
 
@@ -329,11 +301,11 @@ def _round(ended: DrillRound, name: Name, now: float) -> EventLine:
     head = f"drill round {ended.number} of {ended.total}"
     back = ""
     if ended.return_s is not None:
-        back = f", back after {figures.short_seconds(ended.return_s)}"
+        back = f", back after {formatting.short_seconds(ended.return_s)}"
     elif ended.no_return:
         back = f"; {name(ended.fault.node) if ended.fault else 'the node'} {ended.no_return}"
     if not ended.judged:
         return EventLine(now, "◆", f"{head} not judged: {ended.reason}{back}", Topic.RUNS, Level.WARNING)
     gap = ended.election.without_writes_s if ended.election else None
-    text = f"{head}: {figures.short_seconds(gap)} without writes" if gap is not None else f"{head}: no gap in writes"
+    text = f"{head}: {formatting.short_seconds(gap)} without writes" if gap is not None else f"{head}: no gap in writes"
     return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if ended.no_return else Level.INFO)

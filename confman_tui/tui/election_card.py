@@ -8,18 +8,13 @@ from dataclasses import dataclass
 from textual.content import Content
 
 from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.results.tables import election_words
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import Look
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.text import clean, wrap
+from confman_tui.tui.text import clean, fit, wrap
 
-STEPS = (
-    ("lost", "░", "lost_s"),
-    ("claim", "▒", "claim_s"),
-    ("serving", "▓", "serving_s"),
-    ("first write", "█", "first_write_s"),
-    ("90 %", "▃", "recover90_s"),
-)
+STEPS = tuple((word, glyph, field) for (field, _, word), glyph in zip(election_words.STEPS, "░▒▓█▃", strict=True))
 """Each step's word, what fills the bar up to it, and its field of `Election`."""
 MOST_BAR = 72
 """Greatest length of a bar: a longer one would not show more."""
@@ -66,7 +61,7 @@ def bar(election: Election, width: int, look: Look, *, whole_s: float = 0.0, now
         whole_s: the seconds that the width stands for; 0: the election's own.
         now: for one that goes on: it lasts until this moment.
     """
-    ends = _ends(election)
+    ends = [(STEPS[place][:2], end) for place, end in election_words.step_ends(election).items()]
     if now is not None:
         ends.append((awaited(election), max([now - election.origin, *(after for _, after in ends)])))
     whole = whole_s or max((after for _, after in ends), default=0.0)
@@ -80,16 +75,6 @@ def bar(election: Election, width: int, look: Look, *, whole_s: float = 0.0, now
             spans.append((glyph * (end - drawn), look.good if word == _BACK else look.band))
             drawn = end
     return Content.assemble(*spans)
-
-
-def _ends(election: Election) -> list[tuple[tuple[str, str], float]]:
-    """((word, glyph), end in seconds) of each stretch of the bar. A write can be acknowledged before the next poll
-    shows who took it: no step before it ends later."""
-    first = election.first_write_s
-    return [
-        ((step.word, step.glyph), step.after_s if first is None or step.word == _BACK else min(step.after_s, first))
-        for step in steps_of(election)
-    ]
 
 
 def step_words(
@@ -125,13 +110,8 @@ def step_words(
 
 
 def cause(election: Election, names: Mapping[str, str]) -> str:
-    """``kill :6100``; without a fault caused by this program ``:6100 gone``, ``spurious, :6100``, or ``:6100 lost``."""
-    if election.fault is not None:
-        return f"{election.fault.kind} {name_of(election.fault.node, names)}"
-    old = name_of(election.old_leader, names)
-    if election.cause is ElectionCause.SPURIOUS:
-        return f"spurious, {old}"
-    return f"{old} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"
+    """`election_words.short_cause` with the screen's names."""
+    return election_words.short_cause(election, lambda node: name_of(node, names))
 
 
 def outcome(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
@@ -222,6 +202,16 @@ def one_line(
     return line.truncate(width) if line.cell_length > width else line
 
 
-def common_scale(elections: Sequence[Election]) -> float:
-    """Seconds of the longest, so that bars below one another compare."""
-    return max((seconds_of(election) for election in elections), default=0.0)
+def bars(elections: Sequence[tuple[str, Election]], width: int, look: Look) -> list[Content]:
+    """Elections behind their names, as bars on one scale, with the legend."""
+    whole = max((seconds_of(election) for _, election in elections), default=0.0)
+    if whole <= 0:
+        return []
+    left = min(max(len(name) for name, _ in elections), width // 3)
+    lines = [Content.assemble(("Elections, to one scale", f"bold {look.accent}"))]
+    for name, election in elections:
+        drawn = bar(election, max(width - left - 12, 10), look, whole_s=whole)
+        seconds = f" {numbers.short_seconds(seconds_of(election))}"
+        lines.append(Content.assemble((fit(clean(name), left).ljust(left + 2), look.text), drawn, seconds))
+    keys = "  ".join(f"{glyph} {word}" for word, glyph, _ in STEPS)
+    return [*lines, *(Content.assemble((part, look.dim)) for part in wrap(keys, width, 3))]

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import FactKind
+from confman_tui.results import account
 from confman_tui.session import event_text
 from confman_tui.session.event_text import EventLine
 from confman_tui.session.event_text import Topic as Topic
@@ -193,4 +194,4 @@ def deferred_words(event: RunDeferred | DeferredRunDropped, stop_key: str = "") 
 
 def fault_words(fault: Fault, names: Mapping[str, str]) -> str:
     """``kill :6100 (you)``."""
-    return clean(event_text.fault_words(fault, lambda node: name_of(node, names)))
+    return clean(account.fault_words(fault, lambda node: name_of(node, names)))

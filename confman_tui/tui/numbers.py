@@ -1,15 +1,15 @@
-"""Formats numbers for the screen, as plain text without padding. `session.figures` has those for lines about events."""
+"""Formats numbers for the screen, as plain text without padding. `results.formatting` has the common ones."""
 
 from __future__ import annotations
 
 from datetime import datetime
 
-from confman_tui.session.figures import NOTHING as NOTHING
-from confman_tui.session.figures import asked as asked
-from confman_tui.session.figures import count as count
-from confman_tui.session.figures import milliseconds as milliseconds
-from confman_tui.session.figures import rate as rate
-from confman_tui.session.figures import short_seconds as short_seconds
+from confman_tui.results.formatting import NOTHING as NOTHING
+from confman_tui.results.formatting import asked as asked
+from confman_tui.results.formatting import count as count
+from confman_tui.results.formatting import milliseconds as milliseconds
+from confman_tui.results.formatting import rate as rate
+from confman_tui.results.formatting import short_seconds as short_seconds
 from confman_tui.settings.values import size_words
 
 size = size_words

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 
-from confman_tui.results.headline import figures_of, opening
-from confman_tui.results.model import DrillEnded, ScenarioResult
+from confman_tui.results.headline import TONES, figures_of, headline, opening
+from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.tables.model import Tone
 from confman_tui.results.verdict import State, Verdict, verdict_of
 from confman_tui.tui.colours import Look
 from confman_tui.tui.text import Part, clean
@@ -40,3 +41,9 @@ def parts(ended: ScenarioResult | DrillEnded, name: str, look: Look) -> list[Par
         rank = next((at for at, word in enumerate(_LAST_TO_GO, 1) if word in words), 8)
         found.append(Part(words, look.text, rank, _MORE.sub("", words), 9))
     return found
+
+
+def sentence(ended: ScenarioResult | DrillEnded | Series) -> tuple[str, Tone]:
+    """The same in full, for the top of a dialog."""
+    verdict = verdict_of(ended)
+    return f"{mark(verdict)} {headline(ended)}", TONES[verdict.state]

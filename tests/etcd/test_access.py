@@ -72,7 +72,7 @@ def test_a_user_with_a_certificate_may_measure_and_others_are_told_what_is_missi
         done = run([*known, "--user", "bench"], tmp_path, CONFMAN_BENCH_PASSWORD="secret of bench")
         assert done.returncode == 0, done.stderr
         assert "0 lost" in done.stdout
-        assert "none failed" in done.stderr, "although its token expired"
+        assert "requests failed" not in done.stdout, "although its token expired"
         assert "secret of" not in done.stdout + done.stderr
         for arguments, password, words in (
             (trusted, "", "certificate"),

@@ -60,7 +60,7 @@ def test_a_drill_over_slow_links_is_judged_and_loses_nothing(hosts, how):
 def test_links_are_healed_and_processes_resumed_whatever_happens(hosts, end):
     if end == "hang":
         (hosts.folder / "hang").touch()
-    faults = "pause node:1 @1s; isolate node:2 @2s"
+    faults = "pause node:1 @1s for 4m; isolate node:2 @2s for 4m"
     run = started(hosts, "ssh", "--headless", "--scenario", "write-1u", "--duration", "5m", "--faults", faults)
     wait_for(lambda: hosts.hurt() == [1, 2], run.said)
     if end == "hang":

@@ -14,8 +14,8 @@ import pytest
 
 from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.results.files.drill_files import drill_document
+from confman_tui.results.formatting import short_seconds
 from confman_tui.results.store.run_store import RunStore
-from confman_tui.session.figures import short_seconds
 from tests.support.agreement import fault_seconds, gaps_around, tolerance
 from tests.support.observed_drill import DRILL, observed_drill
 from tests.support.program import StartedProgram

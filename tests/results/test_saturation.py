@@ -16,7 +16,7 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.files.timeline_csv import TimelineWriter, bound_mark
-from confman_tui.results.tables.columns import WIDTH
+from confman_tui.results.tables.model import WIDTH
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 

@@ -719,7 +719,7 @@ async def test_a_nodes_return_is_shown_and_why_it_did_not_return(tmp_path: Path)
             (row,) = [line for line in lines if "kill :6200" in line and "1.62 s" in line]
             assert row[:end].endswith("33.1 s"), width
             (row,) = [line for line in lines if "kill :6300" in line and "1.62 s" in line]
-            assert row[:end].endswith("—"), width
+            assert row[:end].endswith("-"), width
             (head,) = [line for line in lines if "caught up" in line]
             assert "lost again" in head, width
             (row,) = [line for line in lines if ":6300" in line and "1.40 s" in line]

@@ -6,7 +6,8 @@ from collections.abc import Callable, Sequence
 
 from confman_tui.results.comparison.model import Side
 from confman_tui.results.formatting import one_line
-from confman_tui.results.store.manifest import Manifest, Watch
+from confman_tui.results.store.manifest import Manifest
+from confman_tui.results.watch_words import pace_words
 
 _MOST_APART = 0.2
 """By which share the entries may differ: with more entries, each read takes longer."""
@@ -23,13 +24,6 @@ _Property = Callable[[Manifest], str | None]
 
 def _bytes(count: int | None) -> str | None:
     return None if count is None else f"{count:,} bytes"
-
-
-def _watch(watch: Watch | None) -> str | None:
-    if watch is None:
-        return None
-    probe = "as needed" if watch.probe_s is None else f"every {watch.probe_s * 1000:g} ms" if watch.probe_s else "off"
-    return f"polls every {watch.poll_s * 1000:g} ms (alert {watch.alert_s * 1000:g} ms), probe {probe}"
 
 
 def _cluster(run: Manifest) -> str:
@@ -56,7 +50,7 @@ _MUST_AGREE: dict[str, _Property] = {
     "--reads": lambda run: run.reads,
     "--writes": lambda run: run.writes,
     "--faults": lambda run: run.faults or "none",
-    "watch": lambda run: _watch(run.watch),
+    "watch": lambda run: pace_words(one.poll_s, one.alert_s, one.probe_s) if (one := run.watch) else None,
     "cluster": _cluster,
     "nodes": lambda run: f"{len(run.cluster.nodes)}" if run.cluster.nodes else None,
     "system": lambda run: run.cluster.system,

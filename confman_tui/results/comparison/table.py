@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
-from confman_tui.results.comparison.model import MetricComparison, RunComparison
+from confman_tui.results.comparison.model import RunComparison, Verdict
 from confman_tui.results.comparison.words import (
     ABOUT,
     change_words,
@@ -14,10 +15,12 @@ from confman_tui.results.comparison.words import (
     side_words,
     summary,
 )
-from confman_tui.results.formatting import one_line, wrapped
-from confman_tui.results.tables.columns import aligned
+from confman_tui.results.formatting import wrapped
+from confman_tui.results.tables.markdown import as_markdown
+from confman_tui.results.tables.model import Table, Tone
 
 _HEADING = ("", "old", "new", "change", "95 % interval", "verdict")
+_TONES: dict[Verdict, Tone] = {Verdict.BETTER: "good", Verdict.WORSE: "bad"}
 NOT_COMPARABLE = "NOT COMPARABLE, compared all the same"
 """Introduces the reasons in each output."""
 
@@ -36,47 +39,35 @@ def comparison_text(comparisons: Sequence[RunComparison], problems: Sequence[str
 
 
 def _block(comparison: RunComparison) -> str:
-    lines = [side_words("old", comparison.old), side_words("new", comparison.new)]
-    if comparison.not_comparable:
-        lines.append(f"{NOT_COMPARABLE}: {'; '.join(comparison.not_comparable)}")
-    table = aligned([_HEADING, *(_cells(one) for one in comparison.metrics)])
-    after = [summary(comparison), *comparison.notes]
-    return "\n".join([*map(wrapped, lines), table, *map(wrapped, after)])
+    return "\n".join([*map(wrapped, opening(comparison)), comparison_table(comparison).text()])
 
 
-def _cells(compared: MetricComparison) -> tuple[str, ...]:
-    unit = compared.metric.unit
-    return (
-        metric_words(compared),
-        figure(compared.old, unit),
-        figure(compared.new, unit),
-        change_words(compared),
-        interval_words(compared),
-        str(compared.verdict),
-    )
+def opening(comparison: RunComparison) -> list[str]:
+    """What stands above the table: the verdict, the two sides, and why they are not comparable if so."""
+    unlike = [f"{NOT_COMPARABLE}: {'; '.join(comparison.not_comparable)}"] * bool(comparison.not_comparable)
+    return [summary(comparison), side_words("old", comparison.old), side_words("new", comparison.new), *unlike]
+
+
+def comparison_table(comparison: RunComparison) -> Table:
+    """Old, new and change of each metric; interval and verdict unless there are too few runs for any."""
+    columns = 4 if all(one.verdict is Verdict.TOO_FEW for one in comparison.metrics) else len(_HEADING)
+    rows = [
+        (
+            *(metric_words(one), figure(one.old, one.metric.unit), figure(one.new, one.metric.unit)),
+            *(change_words(one), interval_words(one), str(one.verdict)),
+        )[:columns]
+        for one in comparison.metrics
+    ]
+    tones = [_TONES.get(one.verdict, "plain") for one in comparison.metrics]
+    return Table(comparison.name, _HEADING[:columns], rows, comparison.notes, 1, tones, ("95 % interval", "old", "new"))
+
+
+def comparison_tables(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> list[Table]:
+    """For a report: each table with all its sentences below it."""
+    tables = [replace(comparison_table(one), notes=(*opening(one), *one.notes, *ABOUT)) for one in comparisons]
+    return [table for table in (*tables, Table("Not compared", (), (), problems)) if table]
 
 
 def comparison_markdown(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
-    """The same as Markdown: a heading and a table for each comparison. Labels and names are escaped."""
-    lines: list[str] = []
-    for one in comparisons:
-        lines += [f"### {escaped(one.name)}", ""]
-        if one.not_comparable:
-            lines += [f"> **{NOT_COMPARABLE}:** {escaped('; '.join(one.not_comparable))}", ""]
-        lines += [f"- {escaped(side_words('old', one.old))}", f"- {escaped(side_words('new', one.new))}", ""]
-        lines += ["| metric | old | new | change | 95 % interval | verdict |", "|---|--:|--:|--:|--:|---|"]
-        for compared in one.metrics:
-            *cells, verdict = _cells(compared)
-            marked = f"**{verdict}**" if verdict in ("better", "worse") else verdict
-            lines.append(f"| {' | '.join(map(escaped, cells))} | {marked} |")
-        lines += ["", *(f"- {escaped(text)}" for text in (summary(one), *one.notes)), ""]
-    lines += [f"- {escaped(text)}" for text in problems]
-    lines += [""] * bool(problems) + [f"<sub>{escaped('; '.join(ABOUT))}</sub>"]
-    return "\n".join(lines)
-
-
-def escaped(text: str) -> str:
-    """Escape any text for a line or a table cell of Markdown, so that nothing in it acts as markup."""
-    clean = one_line(text, 2000)
-    clean = clean.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
-    return "".join(f"\\{c}" if c in "\\`*_{}[]|#!~$" else c for c in clean)
+    """The same as Markdown."""
+    return "\n\n".join(map(as_markdown, comparison_tables(comparisons, problems)))

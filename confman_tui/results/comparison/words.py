@@ -10,6 +10,8 @@ from confman_tui.results.formatting import milliseconds, one_line, sensible
 
 UNIT_WORDS = {Unit.PER_SECOND: "req/s", Unit.MICROSECONDS: "ms", Unit.SECONDS: "s", Unit.SHARE: "%"}
 """The units in which figures are shown."""
+_LEADING = ("throughput", "p50", "p99", "without writes")
+"""The metrics whose changes are said where there is no verdict."""
 ABOUT = (
     "throughput: means, their difference and its interval by Welch; all else: medians, the shift of Hodges and Lehmann "
     "and its interval by Mann and Whitney; over runs, never over the requests of a run",
@@ -58,6 +60,10 @@ def _signed(share: float) -> str:
 
 def summary(comparison: RunComparison) -> str:
     """The verdict in a sentence: what is worse, what is better, how many metrics show nothing."""
+    if comparison.metrics and all(one.verdict is Verdict.TOO_FEW for one in comparison.metrics):
+        main = [one for one in comparison.metrics if one.metric.words in _LEADING] or comparison.metrics[:3]
+        changes = ", ".join(f"{one.metric.words} {change_words(one)}" for one in main)
+        return f"{comparison.name}: {changes}; too few runs to judge"
     parts = []
     for verdict in (Verdict.WORSE, Verdict.BETTER):
         if found := comparison.of(verdict):

@@ -57,6 +57,23 @@ class TimelineRow:
     """Requests per second asked for; None in a closed loop."""
     states: Mapping[str, NodeState]
     """By the node's name (``127.0.0.1:6100``)."""
+    merged: int = 1
+    """How many rows of the file it stands for."""
+
+    @property
+    def start(self) -> float:
+        """The same as ``at``."""
+        return self.at
+
+    @property
+    def end(self) -> float:
+        """In seconds since the epoch."""
+        return self.at + self.seconds
+
+    @property
+    def stood_still(self) -> bool:
+        """Whether it covers a stall of the generator."""
+        return self.seconds > 1.5 * self.merged
 
     @property
     def ok(self) -> int:

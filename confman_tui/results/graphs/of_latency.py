@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 from itertools import accumulate
 
 from confman_tui.core.percentiles import is_greatest, nearest_ranks
@@ -30,6 +31,7 @@ class Latencies:
     """As in `Line`."""
 
     @classmethod
+    @lru_cache(maxsize=8)
     def read(cls, histogram: str, role: str = "", name: str = "") -> Latencies:
         """The content of an encoded HdrHistogram; empty for an empty or invalid one."""
         try:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.results.formatting import milliseconds, sensible
+from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Point, Unit
 from confman_tui.results.model import ScenarioResult, Series, SeriesKind
 from confman_tui.results.statistics.repeats import spreads, typical
@@ -101,7 +101,7 @@ def _lines(series: Series, name: str, measures: Sequence[tuple[str, str]]) -> tu
             if value is None:
                 continue
             points.append((place, value / by))
-            shown = f"{sensible(value)} req/s" if measure == "rps" else f"{role} {milliseconds(value)} ms"
+            shown = f"{rate(value)} req/s" if measure == "rps" else f"{role} {milliseconds(value)} ms"
             tips.append(f"{value_words(series.kind, place)}: {shown}")
             if spread is not None and spread.ci95_low is not None and spread.ci95_high is not None:
                 ranges += [(place, max(spread.ci95_low, 0.0) / by), (place, spread.ci95_high / by)]

@@ -7,43 +7,38 @@ from collections.abc import Sequence
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.write_verdict import Verification
 from confman_tui.results.account import Happening, Kind, account_of, fault_words, happenings, outage_cause
-from confman_tui.results.formatting import milliseconds, one_line, per_cent, seconds, sensible
-from confman_tui.results.headline import headline, opening
+from confman_tui.results.formatting import clock_time, milliseconds, one_line, per_cent, rate, seconds, sensible
+from confman_tui.results.headline import TONES, headline, opening
 from confman_tui.results.model import Outage, ScenarioResult, ThresholdResult
-from confman_tui.results.reports import tables
 from confman_tui.results.reports.circumstances import (
     cluster_words,
-    generator_table,
+    how_measured,
     limits_of,
-    machine_table,
-    settings_table,
     warnings_of,
 )
-from confman_tui.results.reports.model import Fact, RunData, RunReport, Tone
+from confman_tui.results.reports.model import Fact, RunData, RunReport
 from confman_tui.results.reports.story import story_of
 from confman_tui.results.statistics.repeats import added_verdicts, spreads, typical
-from confman_tui.results.tables.series_table import value_words
-from confman_tui.results.verdict import State
-
-TONES: dict[State, Tone] = {
-    State.PASSED: "good",
-    State.FAILED: "bad",
-    State.MARKED: "warn",
-    State.NOT_JUDGED: "warn",
-}
+from confman_tui.results.tables import run_tables as tables
+from confman_tui.results.tables.drill_table import returns_table, rounds_table
+from confman_tui.results.tables.election_words import elections_table, happened_table
+from confman_tui.results.tables.model import NO_TABLE, Table
+from confman_tui.results.tables.series_table import noise_lines, steps_table, value_words, verdict_of
 
 
 def report_of(data: RunData) -> RunReport:
     """Build the report of a run."""
-    result, drill = data.result, data.drill
+    result = data.result
     elections = _elections(data)
     story = story_of(data.timeline, data.account.changes, _outages(data), _happened(data))
-    verification = _verification(data)
+    verification = added_verdicts(one.verification for one in data.results) or getattr(data.drill, "verification", None)
     thresholds = _thresholds(data)
     verdict = data.verdict
     started = result.outcome.started if result is not None else data.started
+    happened = happened_table(_happened(data), story.origin) if story is not None else NO_TABLE
+    said = ": ".join(filter(None, (opening(verdict), data.watched)))
     about = [
-        "" if started is None else tables.clock_time(started, "%Y-%m-%d %H:%M"),
+        "" if started is None else clock_time(started, "%Y-%m-%d %H:%M"),
         cluster_words(data),
         f"tier {one_line(result.tier, 20)}" if result is not None else "",
     ]
@@ -54,7 +49,7 @@ def report_of(data: RunData) -> RunReport:
         about=tuple(words for words in about if words),
         verdict=str(verdict),
         tone=TONES[verdict.state],
-        headline=one_line(headline(data.ended) if data.ended is not None else opening(verdict), 600),
+        headline=one_line(headline(data.ended) if data.ended is not None else said, 600),
         facts=_facts(data, elections, verification),
         warnings=tuple(warnings_of(data)),
         thresholds=tables.thresholds_table(thresholds),
@@ -62,21 +57,27 @@ def report_of(data: RunData) -> RunReport:
         story=story,
         result=result,
         measured=elections,
-        elections=tables.elections_table(elections),
-        rounds=tables.rounds_table(drill) if drill is not None else None,
-        latency=tables.latency_table(result) if result is not None else None,
-        repeats=tables.repeats_table(result) if result is not None else None,
-        steps=tables.steps_table(data.series) if data.series is not None else None,
-        failures=tables.failures_table(result) if result is not None else None,
-        errors=tables.errors_table(result) if result is not None else None,
-        nodes=tables.nodes_table(result) if result is not None else None,
-        verification=tables.verification_table(verification),
-        happened=tables.happened_table(story),
-        settings=settings_table(data),
-        machine=machine_table(data),
-        generator=generator_table(result.generator) if result is not None else None,
+        wide_tables=[*filter(None, (*_steps_and_rounds(data), elections_table(elections)))],
+        tables=[*filter(None, (happened, tables.verification_table(verification), *_figures(result)))],
+        small_tables=[*filter(None, how_measured(data))],
         limits=tuple(limits_of(data)),
     )
+
+
+def _steps_and_rounds(data: RunData) -> list[Table]:
+    if (series := data.series) is not None:
+        shape = Table("What the steps show", (), (), (*verdict_of(series), *noise_lines(series)))
+        return [*(steps_table(series, name) for name in series.scenarios), shape]
+    return [rounds_table(data.drill.rounds), returns_table(data.drill.rounds)] if data.drill is not None else []
+
+
+def _figures(result: ScenarioResult | None) -> list[Table]:
+    if result is None:
+        return []
+    outcome = result.outcome
+    failed = tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests)
+    others = (tables.nodes_table(result), tables.repeats_table(result), tables.spread_table(result))
+    return [tables.latency_table(result), failed, *others]
 
 
 def _name(data: RunData) -> str:
@@ -88,14 +89,9 @@ def _name(data: RunData) -> str:
 
 
 def _elections(data: RunData) -> tuple[Election, ...]:
-    if data.result is not None:
-        return data.result.elections
-    if data.drill is not None:
-        return tuple(one.election for one in data.drill.rounds if one.election is not None)
-    if data.series is not None:
-        held = [result.elections for point in data.series.points for result in point.results]
-        return tuple(election for elections in held for election in elections)
-    return ()
+    if data.results:
+        return tuple(one for result in data.results for one in result.elections)
+    return tuple(filter(None, (one.election for one in data.drill.rounds)) if data.drill else data.account.elections)
 
 
 def _thresholds(data: RunData) -> list[tuple[str, ThresholdResult]]:
@@ -114,32 +110,14 @@ def _thresholds(data: RunData) -> list[tuple[str, ThresholdResult]]:
     return [("", one) for one in found]
 
 
-def _verification(data: RunData) -> Verification | None:
-    if data.result is not None and data.result.verification is not None:
-        return data.result.verification
-    if data.series is not None:
-        return added_verdicts(result.verification for point in data.series.points for result in point.results)
-    return data.drill.verification if data.drill is not None else None
-
-
-def _wrote(data: RunData) -> bool:
-    """Whether any write was acknowledged, according to the figures."""
-    results = [data.result] if data.result is not None else []
-    if data.series is not None:
-        results += [result for point in data.series.points for result in point.results]
-    return data.drill is not None or any(result.outcome.writes_ok for result in results)
-
-
 def _breaches(verification: Verification) -> tuple[tuple[str, int], ...]:
     return ("lost", verification.lost), ("diverged", verification.diverged), ("phantom", verification.phantom)
 
 
 def _outages(data: RunData) -> tuple[Outage, ...]:
     """The periods without writes, of all steps of a series."""
-    if data.series is not None:
-        return tuple(one for point in data.series.points for result in point.results for one in result.outages)
-    if data.result is not None:
-        return data.result.outages
+    if data.results:
+        return tuple(one for result in data.results for one in result.outages)
     rows = data.timeline.rows
     return data.account.outages(rows[0].at, rows[-1].at + rows[-1].seconds) if rows else ()
 
@@ -162,7 +140,7 @@ def _facts(data: RunData, elections: tuple[Election, ...], verification: Verific
         several = len(_outages(data)) > 1
         about = f"± {gap.uncertainty_s:.2f} s{', the longest time' if several else ''}; {outage_cause(gap) or word}"
         writes = (Fact("Without writes", f"{gap.seconds:.2f}", "s", about, "warn"),)
-    elif _wrote(data) and data.series is None:
+    elif data.drill is not None or (data.result is not None and data.result.outcome.writes_ok):
         writes = (Fact("Without writes", "none", "", word, "good"),)
     writes += _lost_fact(verification)
     # a drill is about its elections, any other run about its speed
@@ -188,7 +166,7 @@ def _speed_facts(result: ScenarioResult) -> tuple[Fact, ...]:
     name = " and ".join(kinds).capitalize() or "Requests"
     late = f"median {milliseconds(outcome.p50_us)}, slowest {milliseconds(outcome.max_us)} ms"
     return (
-        Fact(name, sensible(rps), "req/s", about, "plain" if succeeded else "bad"),
+        Fact(name, rate(rps), "req/s", about, "plain" if succeeded else "bad"),
         Fact(
             "Latency p99", milliseconds(p99), "ms" if p99 is not None else "", late if p99 is not None else "", "plain"
         ),

@@ -6,37 +6,25 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
-from confman_tui.load.generator_use import GeneratorUse
-from confman_tui.results.formatting import one_line, seconds, sensible, short_node
-from confman_tui.results.model import ScenarioResult
-from confman_tui.results.reports.model import RunData, Table
+from confman_tui.results.formatting import one_line, seconds, short_node
+from confman_tui.results.reports.model import RunData
+from confman_tui.results.tables.model import Table
+from confman_tui.results.tables.run_tables import generator_table, run_table
 from confman_tui.results.tables.sentences import (
     away_note,
     bound_line,
     nodes_notes,
     open_loop_notes,
     opening_line,
-    reads_words,
     redirect_notes,
     store_lines,
     timeout_note,
-    users_note,
     watch_line,
 )
+from confman_tui.results.watch_words import pace_words
 
 _LOOPBACK = {"127.0.0.1", "localhost", "::1"}
 _LONG_GAP_S = 0.5
-_GAUGE_WORDS = {
-    "engine_cpu": "the load's thread, cores",
-    "engine_wait": "its wait for a core, share of the time",
-    "worker_cpu_max": "the busiest worker, cores",
-    "program_cpu": "the whole program, cores",
-    "machine_cpu": "the machine, share of all cores",
-    "hub_lag_ms": "delay of the load's loop, ms",
-    "conductor_lag_ms": "delay of the session's loop, ms",
-    "screen_lag_ms": "delay of the screen's loop, ms",
-    "in_flight": "requests in flight",
-}
 
 
 def part_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
@@ -66,97 +54,42 @@ def cluster_words(data: RunData) -> str:
     return f"{short_node(nodes[0])}{more}"
 
 
-def settings_table(data: RunData) -> Table | None:
-    """The settings of the run, and the cluster."""
-    rows: list[tuple[str, str]] = []
-    result, settings = data.result, part_of(data.document, "settings")
-    cluster = part_of(data.document, "cluster")
-    if nodes := nodes_of(data):
-        rows.append(("nodes", ", ".join(short_node(node) for node in nodes)))
-    if cluster.get("system"):
-        rows.append(("system", _text(cluster["system"])))
-    if cluster.get("leader"):
-        rows.append(("leader at the end", _text(f"{short_node(str(cluster['leader']))}, term {cluster.get('term')}")))
-    if cluster.get("insecure") is True:
-        rows.append(("certificates", "any was taken (--insecure)"))
-    if result is not None:
-        rows += _result_rows(result)
-    for name, words in (("verify", "read back"), ("workers", "worker processes"), ("expect_workers", "workers")):
-        if settings.get(name) not in (None, 0, ""):
-            rows.append((words, _text(settings[name])))
-    for name, words in (("demo_election_timeout_ms", "election timeout"),):
-        value = settings.get(name)
-        if settings.get("demo") is True and isinstance(value, list | tuple) and len(value) == 2:
-            rows.append((words, _text(f"{value[0]}–{value[1]} ms (demo cluster)")))
-    if data.id:
-        rows.append(("run", data.id))
-    return Table("Settings", (), tuple(rows)) if rows else None
+def how_measured(data: RunData) -> list[Table]:
+    """The run, its settings, the machine that made the load, and what it used."""
+    result = data.result
+    own = [run_table(result), generator_table(result.generator)] if result is not None else []
+    return [*own[:1], _settings_table(data), _machine_table(data), *own[1:]]
 
 
-def _result_rows(result: ScenarioResult) -> list[tuple[str, str]]:
-    rows = [
-        ("scenario", _text(users_note(result) or result.name)),
-        ("tier", _text(result.tier)),
-        ("users", f"{result.users:,}" if result.users else "not known"),
-        ("loop", "closed: each user waits for its answer" if result.rate is None else f"open, {result.rate:g} req/s"),
-        ("value size", f"{result.payload_bytes:,} bytes" if result.payload_bytes else "not known"),
-        ("duration", seconds(result.duration_s)),
-        ("entries before", f"{result.entries_before:,}" if result.entries_before >= 0 else "not known"),
-        ("request timeout", f"{result.request_timeout_s:g} s"),
-    ]
-    if words := reads_words(result.reads):
-        rows.append(("reads", words.removeprefix("reads ")))
-    if result.warmup_s:
-        rows.append(("warm-up, left out", seconds(result.warmup_s)))
-    if result.fsync is not None:
-        rows.append(("demo cluster's disks", "waited for (--demo-fsync)" if result.fsync else "not waited for"))
-    if result.watch is not None:
-        use = result.watch
-        probe = {None: "auto", 0.0: "off"}.get(use.pace.probe_s, f"{(use.pace.probe_s or 0) * 1000:g} ms")
-        rows.append(("polls", f"every {use.pace.poll_s * 1000:g} ms, {use.pace.poll_alert_s * 1000:g} ms in trouble"))
-        rows.append(("probe", probe))
-        added = f"{use.polls:,} polls, {use.probe_writes:,} probe writes, {use.scrapes:,} scrapes of metrics"
-        rows.append(("watching added", added))
-    return rows
+def _settings_table(data: RunData) -> Table:
+    settings, cluster = part_of(data.document, "settings"), part_of(data.document, "cluster")
+    timeouts = settings.get("demo") is True and settings.get("demo_election_timeout_ms")
+    use = data.result.watch if data.result is not None else None
+    return Table.of_pairs(
+        "Settings",
+        ("system", cluster.get("system")),
+        ("nodes", ", ".join(map(short_node, nodes_of(data)))),
+        ("leader at the end", (led := cluster.get("leader")) and f"{short_node(str(led))}, term {cluster.get('term')}"),
+        ("certificates", cluster.get("insecure") is True and "any was taken (--insecure)"),
+        *((name, settings.get(name)) for name in ("consistency", "writes", "verify", "workers", "expect_workers")),
+        ("election timeout", isinstance(timeouts, list | tuple) and f"{'–'.join(map(str, timeouts))} ms"),
+        ("watch", use and pace_words(use.pace.poll_s, use.pace.poll_alert_s, use.pace.probe_s)),
+        ("watching added", use and f"{use.polls:,} polls, {use.probe_writes:,} probe writes, {use.scrapes:,} scrapes"),
+        ("run", data.id),
+    )
 
 
-def machine_table(data: RunData) -> Table | None:
-    """The machine that made the load, and versions that may affect the figures."""
+def _machine_table(data: RunData) -> Table:
     machine, versions = part_of(data.document, "machine"), part_of(data.document, "versions")
-    rows: list[tuple[str, str]] = []
-    if machine.get("cpu_model"):
-        rows.append(("processor", _text(machine["cpu_model"])))
-    cores, usable = machine.get("cpu_count"), machine.get("cpu_usable")
-    if cores:
-        rows.append(("cores", _text(cores if usable in (None, cores) else f"{usable} of {cores} usable")))
-    memory = machine.get("memory_bytes")
-    if isinstance(memory, int | float) and 0 < memory < 1e18:
-        rows.append(("memory", f"{memory / 2**30:.1f} GiB"))
-    system = " ".join(str(machine[name]) for name in ("system", "kernel", "architecture") if machine.get(name))
-    if system:
-        rows.append(("system", _text(system)))
-    rows += [(_text(name), _text(version)) for name, version in list(versions.items())[:20] if name != "platform"]
-    return Table("Machine and versions", (), tuple(rows)) if rows else None
-
-
-def generator_table(use: GeneratorUse | None) -> Table | None:
-    """What the generator and its machine used."""
-    if use is None:
-        return None
-    rows = [
-        (words, sensible(use.gauges[name].mean), sensible(use.gauges[name].max))
-        for name, words in _GAUGE_WORDS.items()
-        if name in use.gauges
-    ]
-    rows += [
-        (one_line(f"node {short_node(node)}, cores", 80), sensible(used.mean), sensible(used.max))
-        for node, used in list(use.node_cpu.items())[:9]
-    ]
-    return Table("What generator and nodes used", ("", "mean", "most"), tuple(rows)) if rows else None
-
-
-def _text(value: object) -> str:
-    return one_line(str(value), 200)
+    cores, usable, memory = map(machine.get, ("cpu_count", "cpu_usable", "memory_bytes"))
+    return Table.of_pairs(
+        "Machine and versions",
+        ("processor", machine.get("cpu_model")),
+        ("cores", cores if usable in (None, cores) else f"{usable} of {cores} usable"),
+        ("memory", isinstance(memory, int | float) and 0 < memory < 1e18 and f"{memory / 2**30:.1f} GiB"),
+        ("system", " ".join(str(machine[name]) for name in ("system", "kernel", "architecture") if machine.get(name))),
+        *(pair for pair in list(versions.items())[:20] if pair[0] != "platform"),
+    )
 
 
 def warnings_of(data: RunData) -> list[str]:
@@ -190,7 +123,7 @@ def limits_of(data: RunData) -> list[str]:
     nodes = nodes_of(data)
     if part_of(data.document, "settings").get("demo") is True and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
-    if nodes and all(_host(node) in _LOOPBACK for node in nodes):
+    if nodes and not data.watched and all(_host(node) in _LOOPBACK for node in nodes):
         found.append("Nodes and load shared one machine: each takes processor time from the other.")
     if result is None:
         return found

@@ -20,14 +20,14 @@ from markupsafe import Markup
 
 from confman_tui import __version__
 from confman_tui.load.run_model import CAUSE_WORDS
-from confman_tui.results.formatting import short_node
+from confman_tui.results.formatting import clock_time, short_node
 from confman_tui.results.graphs.of_latency import Latencies, histogram_graph, percentile_graph
 from confman_tui.results.graphs.of_series import series_graphs
 from confman_tui.results.reports.drawing import LEFT, WIDTH, Picture, picture
-from confman_tui.results.reports.model import RunReport, Table
+from confman_tui.results.reports.model import RunReport
 from confman_tui.results.reports.story import Story
-from confman_tui.results.reports.tables import clock_time
 from confman_tui.results.reports.time_pictures import over_time, waterfall
+from confman_tui.results.tables.model import Table
 
 _FOLDER = "page"
 _COLOURS = 4

@@ -76,6 +76,10 @@ def _suite(run: RunData) -> TestSuite:
 
 def _parts(run: RunData) -> list[tuple[str, list[TestCase]]]:
     """(name, cases) of each scenario in the run: the steps of a series are several."""
+    if run.watched:
+        case = TestCase("elections within their thresholds")
+        case.result = [Failure(f"{run.verdict}: {run.watched}", run.verdict.why)] * bool(run.verdict.reasons)
+        return [(run.kind, [case])]
     if run.drill is not None:
         duration = run.result.duration_s if run.result is not None else 0.0
         thresholds = run.drill.thresholds or (run.result.thresholds if run.result is not None else ())

@@ -7,16 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Any
 
 from confman_tui.cluster.elections import Election
 from confman_tui.results.account import Account
 from confman_tui.results.files.timeline_rows import Timeline
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.reports.story import Story
+from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.verdict import CUT_OFF, Verdict, verdict_of
-
-Tone = Literal["good", "bad", "warn", "plain"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +41,10 @@ class RunData:
     """In seconds since the epoch, for runs without a result."""
     problems: tuple[str, ...] = ()
     """A sentence for each file that could not be read."""
+    watched: str = ""
+    """What a watch saw, in one line."""
+    kept_verdict: Verdict = CUT_OFF
+    """That of a run without a result."""
 
     @property
     def ended(self) -> ScenarioResult | DrillEnded | Series | None:
@@ -49,9 +52,15 @@ class RunData:
         return self.series or self.drill or self.result
 
     @property
+    def results(self) -> list[ScenarioResult]:
+        """Its own result, or those of a series' steps."""
+        steps = [result for point in self.series.points for result in point.results] if self.series else []
+        return [self.result] if self.result is not None else steps
+
+    @property
     def verdict(self) -> Verdict:
         """The verdict on it."""
-        return CUT_OFF if self.ended is None else verdict_of(self.ended)
+        return self.kept_verdict if self.ended is None else verdict_of(self.ended)
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,22 +72,6 @@ class Fact:
     unit: str
     about: str
     tone: Tone = "plain"
-
-
-@dataclass(frozen=True, slots=True)
-class Table:
-    """A table with its heading."""
-
-    title: str
-    heading: tuple[str, ...]
-    """Titles of the columns; empty for rows of a name and a value."""
-    rows: tuple[tuple[str, ...], ...]
-    notes: tuple[str, ...] = ()
-    """Sentences below it."""
-    texts: int = 1
-    """Number of text columns at the left; the others are figures."""
-    tones: tuple[Tone, ...] = ()
-    """CSS classes of the rows, if they differ; a word or glyph in the row shows the same."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,32 +91,16 @@ class RunReport:
     facts: tuple[Fact, ...]
     warnings: tuple[str, ...]
     """Warnings about problems that make the figures less reliable, one sentence each."""
-    thresholds: Table | None
+    thresholds: Table
     series: Series | None
     story: Story | None
     result: ScenarioResult | None
     measured: tuple[Election, ...]
     """All elections, of all repeats and rounds."""
-    elections: Table | None
-    rounds: Table | None
-    """Of a drill."""
-    latency: Table | None
-    repeats: Table | None
-    steps: Table | None
-    """Of a series."""
-    failures: Table | None
-    errors: Table | None
-    nodes: Table | None
-    verification: Table | None
-    happened: Table | None
-    """Faults, elections and the like in order."""
-    settings: Table | None
-    machine: Table | None
-    generator: Table | None
+    wide_tables: Sequence[Table]
+    """Steps, rounds and elections."""
+    tables: Sequence[Table]
+    small_tables: Sequence[Table]
+    """How it was measured."""
     limits: tuple[str, ...]
     """Limits of the figures, in sentences."""
-
-    @property
-    def small_tables(self) -> Sequence[Table]:
-        """How it was measured."""
-        return [table for table in (self.settings, self.machine, self.generator) if table is not None]

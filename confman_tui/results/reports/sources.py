@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import reduce
 from typing import Any, TypeVar, get_args
 
+from confman_tui.core.errors import ExitReason
 from confman_tui.results.account import Account
 from confman_tui.results.cluster_events import ClusterEvent
 from confman_tui.results.files.event_lines import EventLines, LineDecoder
@@ -18,6 +19,8 @@ from confman_tui.results.reports.model import RunData
 from confman_tui.results.statistics.repeats import combined
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import StoredRun, is_under_way
+from confman_tui.results.verdict import CUT_OFF, Verdict
+from confman_tui.results.watch_words import watch_headline
 
 _T = TypeVar("_T")
 _SERIES_FILES = ("users.json", "payload.json", "sweep.json")
@@ -44,14 +47,17 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     drill = read(run.drill, None)
     series = read(run.series, None)
     timeline = read(lambda: _timeline(run, result), Timeline())
-    account = read(lambda: _account(run), Account()) if timeline.rows else Account()
+    is_watch, figures = manifest.kind == "watch", manifest.figures
+    account = read(lambda: _account(run), Account()) if timeline.rows or is_watch else Account()
     if result is not None and account.changes and "outages" not in (run.document("summary.json") or {}):
         began = result.outcome.started - result.warmup_s
         result = replace(result, outages=account.outages(began, result.outcome.ended))
     repeated = [one for other in earlier if (one := read(other.result, None)) is not None]
     result = reduce(combined, [*repeated, result]) if result is not None else None
-    if not (result or drill or series) and manifest.complete:
+    if not (result or drill or series or is_watch) and manifest.complete:
         problems.append("The run's folder holds no figures.")
+    kept = Verdict(tuple(ExitReason(figures.exit_code or 0, word, word) for word in figures.reasons))
+    seen = account.watched.view
     return RunData(
         id=run.id,
         kind=manifest.kind,
@@ -65,6 +71,8 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         document=read(lambda: _circumstances(run), _from_manifest(manifest)),
         started=manifest.started,
         problems=tuple(problems),
+        watched=watch_headline(account.watched, manifest.ended or seen.at) if is_watch and seen else "",
+        kept_verdict=kept if is_watch and (manifest.complete or is_under_way(manifest)) else CUT_OFF,
     )
 
 
@@ -107,6 +115,6 @@ def _from_manifest(manifest: Manifest) -> dict[str, Any]:
             "memory_bytes": machine.memory_bytes,
             "system": machine.kernel,
         },
-        "cluster": {"nodes": list(cluster.nodes)},
+        "cluster": {"nodes": list(cluster.nodes), "system": f"{cluster.system} {cluster.server_version}".strip()},
         "git": {"commit": manifest.git_commit, "branch": manifest.git_branch},
     }

@@ -171,6 +171,7 @@ def _together(rows: Sequence[TimelineRow]) -> TimelineRow:
 
     return replace(
         rows[0],
+        merged=len(rows),
         seconds=sum(row.seconds for row in rows),
         reads_ok=sum(row.reads_ok for row in rows),
         writes_ok=sum(row.writes_ok for row in rows),

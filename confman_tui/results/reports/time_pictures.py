@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from itertools import accumulate
 
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import STATE_WORDS
 from confman_tui.load.run_model import CAUSE_WORDS, Cause
+from confman_tui.results.account import Kind
+from confman_tui.results.files.timeline_rows import TimelineRow
 from confman_tui.results.formatting import one_line, short_node
 from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Point, Unit
+from confman_tui.results.graphs.over_time import latency_lines, points_of
 from confman_tui.results.reports.drawing import Picture, lanes, picture
 from confman_tui.results.reports.story import Lane, Span, Story
 from confman_tui.results.reports.svg import clock
-from confman_tui.results.tables.election_words import STEPS, term_words
+from confman_tui.results.tables.election_words import STEPS, short_cause, step_ends, term_words
 
 _STEPS_S = (
     *(0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900),
@@ -41,35 +45,23 @@ def _marks(story: Story) -> tuple[Mark, ...]:
     return (*warmup, *gaps, *(Mark(flag.at_s, flag.text, "fault") for flag in story.flags if flag.kind == "fault"))
 
 
-def _points(story: Story) -> list[tuple[float, int]]:
-    """(second, index of the row) of a line's points: the middle of each row. One in which nothing succeeded, or that
-    lasted longer than others, is level from end to end: a ramp over a stall would show figures that nobody measured."""
-    points = []
-    level = [row.seconds > 1.5 * story.row_s or not row.ok for row in story.rows]
-    for index, row in enumerate(story.rows):
-        start, middle, end = (row.at - story.origin + row.seconds * share for share in (0.0, 0.5, 1.0))
-        points += [(start, index)] if any(level[max(index - 1, 0) : index + 1]) else []
-        points.append((middle, index))
-        points += [(end, index)] if any(level[index : index + 2]) else []
-    return points
-
-
 def throughput(story: Story) -> Graph:
     """Successful requests per second, reads on top of writes."""
-    rows, places = story.rows, _points(story)
+    rows = story.rows
 
-    def each_second(count: Callable[[int], float]) -> list[Point]:
-        return [(at, count(row) / max(rows[row].seconds, 1e-3)) for at, row in places]
+    def each_second(count: Callable[[TimelineRow], float]) -> list[Point]:
+        found = points_of(rows, story.origin, lambda row: count(row) / max(row.seconds, 1e-3), edges=True)
+        return list(filter(None, found))
 
     lines: list[Line] = []
     if any(row.writes_ok for row in rows):
-        lines.append(Line("writes", "writes", each_second(lambda row: rows[row].writes_ok), "area"))
+        lines.append(Line("writes", "writes", each_second(lambda row: row.writes_ok), "area"))
     if any(row.reads_ok for row in rows):
         floor = [point for line in lines for point in line.points if point is not None]
-        lines.append(Line("reads", "reads", each_second(lambda row: rows[row].ok), "area", floor))
+        lines.append(Line("reads", "reads", each_second(lambda row: row.ok), "area", floor))
     highest = max((point[1] for line in lines for point in line.points if point is not None), default=1.0)
     if any(row.rate for row in rows):
-        asked = [None if (rate := rows[row].rate) is None else (at, rate) for at, row in places]
+        asked = points_of(rows, story.origin, lambda row: row.rate)
         lines.append(Line("asked", "asked for (--rate)", asked))
         highest = max(highest, *(row.rate or 0.0 for row in rows))
     about = "Successful requests a second" + (", reads on top of writes." if len(lines) > 1 else ".")
@@ -79,15 +71,10 @@ def throughput(story: Story) -> Graph:
 
 def _latency(story: Story) -> Graph | None:
     """The percentiles of each second, and the slowest request as a dot; None if no request succeeded."""
-    rows, places = story.rows, _points(story)
-    held = [us / 1000 for row in rows for us in (row.p50_us, row.max_us) if us is not None]
+    lines = latency_lines(story.rows, story.origin)
+    held = [point[1] for line in lines for point in line.points if point]
     if not held:
         return None
-    slowest = [(at, us / 1000) for at, row in places if (us := rows[row].max_us) is not None]
-    lines = [Line("max", "slowest", slowest, "dots")]
-    for name in ("p50", "p95", "p99"):
-        found = [getattr(row, f"{name}_us") for row in rows]
-        lines.append(Line(name, name, [None if found[i] is None else (at, found[i] / 1000) for at, i in places]))
     about = "Milliseconds (logarithmic), of the requests that succeeded in each second."
     about += _coarse_words(story, "the greatest of")
     return Graph("Latency", about, _axis(story.length_s), Axis.around(held), tuple(lines), _marks(story))
@@ -125,7 +112,7 @@ def _lanes(story: Story) -> Picture:
     """Leader, terms, states of the nodes, periods without writes, and faults."""
     about = "Who led, in which term, what each node was; to the second where no election was measured."
     legend = {**{f"state-{state}": words for state, words in STATE_WORDS.items()}, "no-leader": "no leader known"}
-    flags = [(flag.at_s, flag.text, flag.kind) for flag in story.flags if flag.kind in ("fault", "rate", "limit")]
+    flags = [(flag.at_s, flag.text, flag.kind) for flag in story.flags if flag.kind in (Kind.FAULT, Kind.LOAD)]
     x, shades = _axis(story.length_s), _marks(story)
     return lanes("Cluster", about, story.lanes, x, {**legend, **_NO_WRITES}, flags, shades)
 
@@ -147,29 +134,18 @@ def waterfall(elections: Sequence[Election]) -> Picture | None:
 
 
 def _steps(election: Election) -> list[Span]:
-    """The steps that were seen, each from the one before. A write can be acknowledged before the next poll shows the
-    new leader, so earlier steps are cut off at that time."""
-    first, start = election.first_write_s, 0.0
-    found = []
-    for index, (field, words, _) in enumerate(STEPS):
-        end = getattr(election, field)
-        if end is not None and first is not None and field != "recover90_s":
-            end = min(end, first)
-        if end is not None and end > start:
-            found.append(Span(start, end, f"step-{index}", "", words))
-            start = end
-    return found
+    """The steps that were seen, each from the one before."""
+    ends = step_ends(election)
+    steps = zip(accumulate(ends.values(), max, initial=0.0), ends.items(), strict=False)
+    return [Span(start, end, f"step-{place}", "", STEPS[place][1]) for start, (place, end) in steps if end > start]
 
 
 def _of_election(election: Election) -> tuple[Lane, Lane]:
-    cause = "leader lost" if election.cause is None else election.cause.words
-    if election.fault is not None:
-        cause = f"{election.fault.kind} {short_node(election.fault.node)}"
     leader = short_node(election.new_leader) if election.new_leader is not None else "nobody elected"
     gap, end = election.without_writes_s, election.first_write_s
     spans = []
     if gap is not None:
         words, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s without writes", max(end or gap, gap)
         spans.append(Span(end - gap, end, "no-writes", words, "no write acknowledged"))
-    names = (one_line(cause, 34), one_line(f"→ {leader}, term {term_words(election)}", 34))
+    names = (one_line(short_cause(election), 34), one_line(f"→ {leader}, term {term_words(election)}", 34))
     return Lane(names[0], tuple(_steps(election))), Lane(names[1], tuple(spans))

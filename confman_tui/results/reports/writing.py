@@ -8,14 +8,14 @@ from pathlib import Path
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.commands import compare_all
+from confman_tui.results.comparison.table import comparison_tables
 from confman_tui.results.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.results.formatting import one_line
 from confman_tui.results.reports.building import report_of
-from confman_tui.results.reports.compared import comparison_tables
-from confman_tui.results.reports.model import Table
 from confman_tui.results.reports.sources import data_of
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.results.tables.model import Table
 
 HTML, MARKDOWN, JUNIT = "html", "markdown", "junit"
 FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 from collections.abc import Sequence
 from typing import Any
 
@@ -11,12 +12,14 @@ import msgspec
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.series_files import series_document
-from confman_tui.results.formatting import iso, milliseconds, one_line, sensible, wrapped
+from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, sensible, wrapped
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_under_way
 from confman_tui.results.tables.drill_table import drill_table
+from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.series_table import series_table
+from confman_tui.results.watch_words import pace_words
 from confman_tui.settings import Settings
 
 _HEADING = ("run", "label", "req/s", "p99 ms", "failed", "elections", "no writes s", "lost", "verdict")
@@ -34,22 +37,13 @@ def list_runs(store: RunStore, settings: Settings) -> str:
         chosen = settings.scenario_names or settings.label is not None or settings.since is not None
         lines = [f"no runs in {store.output_dir} fit" if chosen else f"no runs are kept in {store.output_dir}"]
     else:
-        lines = _lines([_HEADING, *(_row(one) for one in runs)])
+        lines = _listed(runs)
     return "\n".join([*lines, *(one_line(problem, 300) for problem in store.problems)])
 
 
-def _lines(rows: Sequence[tuple[str, ...]]) -> list[str]:
-    """Rows of cells as lines. Ids are never cut, since they are meant to be copied."""
-    widths = [max(len(row[column]) for row in rows) for column in range(len(rows[0]))]
-    left = (0, 1, len(widths) - 1)
-    lines = []
-    for row in rows:
-        cells = [
-            f"{cell:<{width}}" if column in left else f"{cell:>{width}}"
-            for column, (cell, width) in enumerate(zip(row, widths, strict=True))
-        ]
-        lines.append("  ".join(cells).rstrip())
-    return lines
+def _listed(runs: Sequence[Manifest]) -> list[str]:
+    """Ids are never cut, since they are meant to be copied."""
+    return Table("", _HEADING, list(map(_row, runs)), texts=2).lines(sys.maxsize)
 
 
 def _row(run: Manifest) -> tuple[str, ...]:
@@ -57,18 +51,14 @@ def _row(run: Manifest) -> tuple[str, ...]:
     return (
         one_line(run.id, 200),
         one_line(run.label, 20),
-        sensible(figures.rps),
+        rate(figures.rps),
         milliseconds(figures.p99_us),
-        _count(figures.failed),
-        _count(figures.elections),
+        count(figures.failed),
+        count(figures.elections),
         sensible(figures.longest_without_writes_s),
-        _count(figures.lost),
+        count(figures.lost),
         one_line(state_of(run), 40),
     )
-
-
-def _count(number: int | None) -> str:
-    return "-" if number is None else f"{number:,}"
 
 
 def state_of(run: Manifest) -> str:
@@ -81,15 +71,11 @@ def state_of(run: Manifest) -> str:
 
 def shown(run: StoredRun) -> str:
     """The details of one run: how it was measured, its table, its files."""
-    manifest = run.manifest
-    lines = [f"{name:<{_NAME_WIDTH}}  {one_line(text, 300)}" for name, text in _facts(run) if text]
-    if manifest.newer:
-        lines.append("a newer version of confman-tui made this run: there may be more than is shown here")
     try:
         table = _table(run)
     except ResultsError as error:
         table = wrapped(str(error))
-    return "\n".join([*lines, *(["", table] if table else [])])
+    return "\n".join([kept_table(run).text(), *(["", table] if table else [])])
 
 
 def _table(run: StoredRun) -> str:
@@ -114,19 +100,23 @@ def shown_as_json(run: StoredRun) -> str:
     return json.dumps(document, indent=2, ensure_ascii=False)
 
 
-_NAME_WIDTH = 12
-
-
-def _facts(run: StoredRun) -> list[tuple[str, str]]:
+def kept_table(run: StoredRun) -> Table:
+    """When, where and how a run was measured."""
     one = run.manifest
     load = f"{one.rate:g} requests/s" if one.rate is not None else f"{one.users} users" if one.users else ""
     machine, cluster = one.machine, one.cluster
     memory = f"{machine.memory_bytes / 1024**3:.1f} GB" if machine.memory_bytes else ""
     made_on = [f"{machine.cores} cores" if machine.cores else "", machine.model, memory, machine.kernel]
     fsync = {None: "", True: "with fsync", False: "without fsync"}[cluster.fsync]
-    what = ["demo cluster" if cluster.demo else "", fsync, cluster.server_version, *cluster.nodes]
+    what = [
+        "demo cluster" if cluster.demo else "",
+        fsync,
+        f"{cluster.system} {cluster.server_version}".strip(),
+        *cluster.nodes,
+    ]
     commit = one.git_commit[:12] + (f" on {one.git_branch}" if one.git_branch else "") if one.git_commit else ""
-    return [
+    return Table.of_pairs(
+        "Kept",
         ("run", one.id),
         ("label", one.label),
         ("what", f"{one.kind}: {one.scenario}, tier {one.tier}" + (f", {load}" if load else "")),
@@ -136,6 +126,9 @@ def _facts(run: StoredRun) -> list[tuple[str, str]]:
         ("repeat", f"{one.repeat} of {one.repeats}" if one.repeats > 1 else ""),
         ("part of", one.parent),
         ("entries", f"{one.entries_before:,} before it" if one.entries_before is not None else ""),
+        ("payload", one.payload_bytes and f"{one.payload_bytes:,} bytes {one.payload_kind or ''}"),
+        ("workers", one.workers),
+        ("watch", one.watch and pace_words(one.watch.poll_s, one.watch.alert_s, one.watch.probe_s)),
         ("reads to", one.reads or ""),
         ("writes to", one.writes or ""),
         ("cluster", ", ".join(filter(None, what))),
@@ -143,4 +136,5 @@ def _facts(run: StoredRun) -> list[tuple[str, str]]:
         ("versions", ", ".join(f"{name} {version}" for name, version in one.versions.items())),
         ("git", commit),
         ("files", str(run.folder)),
-    ]
+        notes=["a newer version of confman-tui made this run: there may be more than is shown here"] * one.newer,
+    )

@@ -2,38 +2,44 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from confman_tui.core.percentiles import is_greatest
-from confman_tui.results.formatting import one_line, short_node, wrapped
+from confman_tui.results.account import Name, stuck_words
+from confman_tui.results.formatting import (
+    NOTHING,
+    count,
+    hundredths,
+    one_line,
+    short_node,
+    wrapped,
+)
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.statistics.drill_rounds import P95, ROUND_MEASURES, distributions, figures_of, spread_rows
-from confman_tui.results.tables.columns import aligned
 from confman_tui.results.tables.election_words import term_words
+from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.tables.read_words import read_check_line
-from confman_tui.results.tables.return_words import COLUMNS as BACK_COLUMNS
-from confman_tui.results.tables.return_words import LEGEND as BACK_LEGEND
-from confman_tui.results.tables.return_words import cells as back_cells
 from confman_tui.results.tables.return_words import unserved_words
 from confman_tui.results.tables.sentences import verdict_line
 from confman_tui.results.thresholds.words import threshold_line
 
 _HEADING = ("round", "fault", "node", "detect", "elect", "agree", "write", "90 %", "no writes", "return", "terms")
 """The columns between them are `ROUND_MEASURES`."""
+_STEPS = (
+    "seconds from the fault until the leader was seen lost (detect), a new one elected, all nodes agreed, the first "
+    "write was acknowledged, and 90 % of the rate before were back"
+)
+_RETURN = "return: seconds from the end of the fault until the node had caught up"
+_BACK = (
+    "times from the end of the fault; slow for: writes below 90 % of the rate before, and at which rate",
+    "failed: writes in the meantime; lost again: the leader, without another fault",
+)
 
 
 def drill_table(ended: DrillEnded) -> str:
     """The rounds, their spread, the verdict on the writes and on the drill, as text of at most 100 columns."""
-    rows = [_HEADING, *(_row(round_) for round_ in ended.rounds)]
-    if judged := sum(round_.judged for round_ in ended.rounds):
-        spread = distributions(ended.rounds)
-        for name, key in spread_rows(judged):
-            rows.append((name, "", "", *(_seconds(spread[measure][key]) for measure in ROUND_MEASURES), ""))
-    table = aligned(rows) if ended.rounds else "no round was run"
-    lines = _legend(ended)
-    lines += [f"round {round_.number} unjudged: {round_.reason}" for round_ in ended.rounds if not round_.judged]
-    lines += [
-        f"round {round_.number}: {_node(round_)} {round_.no_return}" for round_ in ended.rounds if round_.no_return
-    ]
-    head = [table, *(wrapped(line) for line in lines), *_returns(ended)]
+    tables = filter(None, (rounds_table(ended.rounds), returns_table(ended.rounds)))
+    head = [table.text() for table in tables] or ["no round was run"]
     lines = []
     if ended.verification is not None:
         lines.append(verdict_line(ended.verification))
@@ -47,41 +53,42 @@ def drill_table(ended: DrillEnded) -> str:
     return "\n".join([*head, *(wrapped(line) for line in lines)])
 
 
-def _row(round_: DrillRound) -> tuple[str, ...]:
-    figures = figures_of(round_)
-    number = str(round_.number) if round_.judged else f"{round_.number} unjudged"
-    fault = str(round_.fault.kind) if round_.fault is not None else "-"
-    terms = "-"
-    if round_.election is not None and round_.election.term_after is not None:
-        terms = term_words(round_.election).replace(" to ", "→")
-    return number, fault, one_line(_node(round_), 21), *(_seconds(figures[name]) for name in ROUND_MEASURES), terms
+def rounds_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table:
+    """The rounds and their spread, in seconds."""
+    rows: list[tuple[str, ...]] = []
+    notes = []
+    for one in rounds:
+        figures, election = figures_of(one), one.election
+        fault, node = (str(one.fault.kind), one_line(name(one.fault.node), 21)) if one.fault else (NOTHING, NOTHING)
+        terms = term_words(election).replace(" to ", "→") if election and election.term_after is not None else NOTHING
+        cells = (hundredths(figures[measure]) for measure in ROUND_MEASURES)
+        rows.append((f"{one.number}{' unjudged' * (not one.judged)}", fault, node, *cells, terms))
+        notes += [f"round {one.number} unjudged: {one.reason}"] * (not one.judged)
+        notes += [f"round {one.number}: {node} {one.no_return}"] * bool(one.no_return)
+        notes += [f"round {one.number}: {stuck_words(election, name)}"] if election and election.stuck_writes else []
+    if judged := [figures_of(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
+        spread = distributions(rounds)
+        for title, key in spread_rows(len(judged)):
+            rows.append((title, "", "", *(hundredths(spread[measure][key]) for measure in ROUND_MEASURES), ""))
+        notes += [_STEPS, f"no writes: for how long, ± {max(judged):.2f} s, wherever it began", _RETURN]
+        if is_greatest(P95, len(judged)):
+            notes.append(f"of {len(judged)} round{'s' * (len(judged) != 1)} the 95th percentile is the maximum")
+    tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]
+    tones += ["plain"] * (len(rows) - len(tones))
+    return Table("Rounds", _HEADING, rows, notes, 3, tones, ("terms", "agree", "detect", "90 %", "write", "elect"))
 
 
-def _returns(ended: DrillEnded) -> list[str]:
-    """A table of the returns of the rounds' nodes; empty if none was measured."""
-    rows = [(str(one.number), _node(one), *back_cells(one.back)) for one in ended.rounds if one.back is not None]
-    return [aligned([("back", "node", *BACK_COLUMNS), *rows]), *map(wrapped, BACK_LEGEND)] if rows else []
-
-
-def _node(round_: DrillRound) -> str:
-    return short_node(round_.fault.node if round_.fault is not None else None)
-
-
-def _legend(ended: DrillEnded) -> list[str]:
-    uncertain = [figures_of(round_)["uncertainty_s"] for round_ in ended.rounds if round_.judged]
-    known = [value for value in uncertain if value is not None]
-    if not known:
-        return []
-    lines = [
-        "detect to 90 %: seconds from the fault; write: one was acknowledged; 90 %: of the rate before",
-        f"no writes: for how long, ± {max(known):.2f} s, wherever it began",
-        "return: seconds from the end of the fault until the node had caught up",
+def returns_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table:
+    """What the return of each round's node cost."""
+    rows = [
+        (
+            *(str(one.number), name(back.node)),
+            *map(hundredths, (back.answers_s, back.follows_s, back.caught_up_s, back.dip_s)),
+            NOTHING if back.dip_share is None else f"{100 * back.dip_share:.0f} %",
+            *(count(back.writes_failed), hundredths(back.election_s)),
+        )
+        for one in rounds
+        if (back := one.back) is not None
     ]
-    judged = sum(round_.judged for round_ in ended.rounds)
-    if is_greatest(P95, judged):
-        lines.append(f"of {judged} round{'s' if judged != 1 else ''} the 95th percentile is the maximum")
-    return lines
-
-
-def _seconds(value: float | None) -> str:
-    return "-" if value is None else f"{value:.2f}"
+    heading = ("back", "node", "answers", "follows", "caught up", "slow for", "rate", "failed", "lost again")
+    return Table("Returns", heading, rows, _BACK * bool(rows), 2, spare=("answers", "rate", "failed", "follows"))

@@ -1,20 +1,27 @@
-"""Describes elections in words, for the lines below a table."""
+"""Elections and all else that happened in a run, as tables and as lines below one."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from math import inf
 
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.results.account import cause_words, stuck_words
+from confman_tui.results.account import Happening, Name, account_of, cause_words
 from confman_tui.results.election_causes import cause_count_words
-from confman_tui.results.formatting import seconds, short_node
+from confman_tui.results.formatting import (
+    NOTHING,
+    clock_time,
+    hundredths,
+    short_node,
+)
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.tables.model import NO_TABLE, Table
 
 STEPS = (
-    ("lost_s", "leader lost", "lost"),
-    ("claim_s", "another named leader", "named"),
+    ("lost_s", "leader lost", "leader lost"),
+    ("claim_s", "successor named", "successor named"),
     ("serving_s", "new leader elected", "elected"),
-    ("first_write_s", "first write", "write"),
+    ("first_write_s", "first write", "first write"),
     ("recover90_s", "throughput back at 90 %", "90 %"),
 )
 """The steps of an election: their fields of `Election`, their words, and those of a narrow place."""
@@ -27,35 +34,60 @@ def term_words(election: Election) -> str:
     return f"{election.term_before} to {election.term_after}"
 
 
-def election_line(election: Election) -> str:
-    """One election or stall in words."""
-    cause = f"{election.fault.kind}, " if election.fault is not None else ""
-    line = f"{cause}term {term_words(election)}"
-    if election.new_leader is not None:
-        line += f", {short_node(election.new_leader)}"
-        led = "led again" if election.stalled else "led"
-        line += f" {led} after {seconds(election.serving_s)}" if election.serving_s is not None else " named"
-    if election.without_writes_s is not None:
-        line += f", {election.without_writes_s:.2f} ± {election.write_uncertainty_s:.2f} s without writes"
-        line += " (from the last good poll)" * election.writes_from_poll
-    return line
+def step_ends(election: Election) -> dict[int, float]:
+    """When each of `STEPS` that was seen ends in a picture, by its place, in seconds from the origin. A write can be
+    acknowledged before the next poll shows who took it: no step before it ends later."""
+    first = inf if election.first_write_s is None else election.first_write_s
+    seen = [(place, end) for place, step in enumerate(STEPS) if (end := getattr(election, step[0])) is not None]
+    return {place: end if STEPS[place] is STEPS[-1] else min(end, first) for place, end in seen}
+
+
+def short_cause(election: Election, name: Name = short_node) -> str:
+    """``kill :6100``; without a fault caused by this program ``:6100 gone``, ``spurious, :6100``, or ``:6100 lost``."""
+    if election.fault is not None:
+        return f"{election.fault.kind} {name(election.fault.node)}"
+    if election.cause is ElectionCause.SPURIOUS:
+        return f"spurious, {name(election.old_leader)}"
+    return f"{name(election.old_leader)} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"
 
 
 def election_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """The elections of all scenarios under a heading that counts their causes, and separately the stalls without a new
-    leader."""
-    lines = []
-    for heading, stalled in (("elections:", False), ("leader lost for a while, without an election:", True)):
-        some = [(one.name, held) for one in results for held in one.elections if held.stalled is stalled]
-        if some:
-            lines.append(heading if stalled else f"{heading} {cause_count_words(held for _, held in some)}".rstrip())
-        elif not stalled and any(result.entries_before >= 0 for result in results):
-            # Results of stock Locust (recognized by their unknown entries) have no elections.
-            lines.append("elections: none")
-        for name, election in some:
-            lines.append(f"  {name}: {election_line(election)}")
-            if election.cause not in (None, ElectionCause.INJECTED):
-                lines.append(f"    {cause_words(election)}")
-            if election.stuck_writes:
-                lines.append(f"    {stuck_words(election)}")
+    """The elections of all scenarios by cause, and the account of each."""
+    held = [one for result in results for one in result.elections if not one.stalled]
+    # Results of stock Locust (recognized by their unknown entries) have no elections.
+    watched = any(result.entries_before >= 0 for result in results)
+    lines = [f"elections: {cause_count_words(held) or len(held) or 'none'}"] * watched
+    for result in results:
+        began = result.repeats[0].started if result.repeats else result.outcome.started
+        lines += [f"  {result.name}, {one.at - began:.2f} s: {one.text}" for one in account_of(result)]
     return lines
+
+
+def happened_table(happened: Sequence[Happening], began: float) -> Table:
+    """An account, in seconds from ``began``."""
+    return Table.of_pairs("What happened", *((f"{one.at - began:.2f} s", one.text) for one in happened))
+
+
+def elections_table(elections: Sequence[Election]) -> Table:
+    """Each election's steps in seconds."""
+    fields = {short: field for field, _, short in STEPS} | {"all agree": "agree_s"}
+    rows = [
+        (
+            *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one)),
+            *(short_node(one.new_leader) + " again" * one.stalled, term_words(one).replace(" to ", " → ")),
+            *(hundredths(getattr(one, field)) for field in fields.values()),
+            NOTHING if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
+            NOTHING if one.writes_missed is None else f"{one.writes_missed:,.0f}",
+        )
+        for one in elections
+    ]
+    notes = ["Seconds from the fault (or from when the old leader was last seen well); 90 %: of the rate before."]
+    if any(election.writes_from_poll for election in elections):
+        notes.append("Where nobody had tried to write, the time without writes counts from the last good poll.")
+    notes += [
+        f"{row[0]}, {cause_words(one)}"
+        for row, one in zip(rows, elections, strict=True)
+        if one.evidence and not one.fault
+    ]
+    heading = ("at", "cause", "new leader", "term", *fields, "without writes", "writes missed")
+    return Table("Elections", heading, rows, notes, texts=4) if rows else NO_TABLE

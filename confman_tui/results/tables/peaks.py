@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.results.formatting import one_line, sensible
+from confman_tui.results.formatting import one_line, rate, sensible
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings.scenarios import Scenario, by_name, names
 
@@ -31,7 +31,7 @@ def _rate(result: ScenarioResult, kind: str) -> float:
 
 
 def _peak_line(results: Sequence[ScenarioResult], kind: str, best: ScenarioResult) -> str:
-    line = f"peak {kind} throughput: {sensible(_rate(best, kind))} req/s ({_how(best)})"
+    line = f"peak {kind} throughput: {rate(_rate(best, kind))} req/s ({_how(best)})"
     scenario = _scenario(best)
     suite = [result for result in results if (held := _scenario(result)) is not None and held.in_suite]
     if scenario is None or scenario.in_suite or not suite:
@@ -39,7 +39,7 @@ def _peak_line(results: Sequence[ScenarioResult], kind: str, best: ScenarioResul
     own = max(suite, key=lambda result: _rate(result, kind))
     if _rate(own, kind) <= 0:
         return line
-    return f"{line}; without it, as the original suite counts: {sensible(_rate(own, kind))} ({_how(own)})"
+    return f"{line}; without it, as the original suite counts: {rate(_rate(own, kind))} ({_how(own)})"
 
 
 def _ratio_line(results: Sequence[ScenarioResult]) -> str:

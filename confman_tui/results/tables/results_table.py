@@ -6,16 +6,15 @@ from collections.abc import Sequence
 from itertools import groupby
 
 from confman_tui.load.failure_rows import failure_rows
-from confman_tui.results.formatting import milliseconds, one_line, per_cent, sensible, wrapped
+from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, wrapped
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.statistics.repeats import spreads
-from confman_tui.results.tables.columns import WIDTH, aligned
 from confman_tui.results.tables.election_words import election_lines
+from confman_tui.results.tables.model import WIDTH, Table
 from confman_tui.results.tables.peaks import peak_lines
 from confman_tui.results.tables.read_words import read_check_lines
-from confman_tui.results.tables.return_words import return_lines, unserved_lines
+from confman_tui.results.tables.return_words import unserved_lines
+from confman_tui.results.tables.run_tables import spread_table
 from confman_tui.results.tables.sentences import (
-    MEASURE_WORDS,
     away_note,
     bound_line,
     comparison_line,
@@ -44,16 +43,16 @@ def results_table(results: Sequence[ScenarioResult]) -> str:
         of_tier = list(group)
         lines = [
             *_notes(of_tier),
-            *store_lines(of_tier),
             *peak_lines(of_tier),
             *verdict_lines(of_tier),
             *read_check_lines(of_tier),
             *election_lines(of_tier),
-            *return_lines(of_tier),
             *unserved_lines(of_tier),
             *threshold_lines(of_tier),
+            *store_lines(of_tier),
+            *filter(None, map(watch_line, of_tier)),
         ]
-        table = "\n".join([aligned([_HEADING, *_rows(of_tier)]), *_spread_tables(of_tier)])
+        table = "\n".join([Table("", _HEADING, _rows(of_tier)).text(), *_spread_tables(of_tier)])
         blocks.append("\n".join([f"tier {one_line(tier, 20)}", table, *(wrapped(line, WIDTH) for line in lines)]))
     legends = [_LEGEND]
     if any(result.outcome.uncorrected is not None for result in results):
@@ -70,7 +69,7 @@ def _rows(results: Sequence[ScenarioResult]) -> list[tuple[str, ...]]:
                 one_line(result.name, 40),
                 f"{outcome.requests:,}",
                 _failed(outcome.failures, outcome.requests),
-                sensible(outcome.rps),
+                rate(outcome.rps),
                 *(milliseconds(us) for us in (outcome.p50_us, outcome.p95_us, outcome.p99_us, outcome.max_us)),
                 "-" if result.entries_before < 0 else f"{result.entries_before:,}",
             )
@@ -104,34 +103,12 @@ def _notes(results: Sequence[ScenarioResult]) -> list[str]:
         ]
         notes += [f"{one_line(result.name, 40)}: {word}" for word in words if word]
     notes += [bound_line(result.name, result.generator_bound) for result in results if result.generator_bound]
-    lines = [line(result) for result in results for line in (opening_line, comparison_line, watch_line)]
+    lines = [line(result) for result in results for line in (opening_line, comparison_line)]
     return notes + [line for line in lines if line]
 
 
 def _spread_tables(results: Sequence[ScenarioResult]) -> list[str]:
     """The spread of figures of each repeated scenario. The rows above are of its last run."""
-    tables = [aligned(rows) for result in results if (rows := _spread_rows(result))]
+    tables = [table.text() for result in results if (table := spread_table(result))]
     about = "95 % confidence: of the mean, by Student's t over the runs; the rows above are of the last run"
     return ["", *tables, about] if tables else []
-
-
-def _spread_rows(result: ScenarioResult) -> list[tuple[str, ...]]:
-    """A heading and a row per figure; empty if the scenario ran only once."""
-    figures = spreads(result)
-    if not figures:
-        return []
-    runs = next(iter(figures.values())).runs
-    rows: list[tuple[str, ...]] = [
-        (f"{result.name}, {runs} runs", "median", "min", "max", "mad", "mean", "95 % confidence", "±")
-    ]
-    for measure, item in figures.items():
-        by = 1 if measure == "rps" else 1000
-        cells = [sensible(value / by) for value in (item.median, item.min, item.max, item.mad, item.mean)]
-        if item.ci95_low is None or item.ci95_high is None:
-            rows.append((f"  {MEASURE_WORDS[measure]}", *cells, "-", "-"))
-            continue
-        within = f"{sensible(item.ci95_low / by)} … {sensible(item.ci95_high / by)}"
-        half = (item.ci95_high - item.ci95_low) / 2
-        share = f"{half / item.mean * 100:.1f} %" if item.mean else "-"
-        rows.append((f"  {MEASURE_WORDS[measure]}", *cells, within, share))
-    return rows

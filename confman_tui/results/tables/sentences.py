@@ -8,7 +8,7 @@ from datetime import datetime
 from confman_tui.cluster.write_verdict import Verification
 from confman_tui.load.run_model import CAUSE_WORDS, Cause, NodeOutcome
 from confman_tui.load.saturation import GeneratorBound
-from confman_tui.results.formatting import milliseconds, one_line, per_cent, seconds, sensible, short_node
+from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, seconds, sensible, short_node
 from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.results.statistics.opening import opening_matters
 from confman_tui.results.statistics.repeats import added_verdicts
@@ -64,11 +64,11 @@ def open_loop_notes(result: ScenarioResult) -> list[str]:
         return []
     notes = []
     changes = result.rate_changes
-    rate = f"{result.rate:g} requests/s asked for"
+    asked = f"{result.rate:g} requests/s asked for"
     if changes:
         times = "once" if len(changes) == 1 else f"{len(changes)} times"
-        rate += f", changed {times}, to {sensible(changes[-1].rate)} at the end"
-    notes.append(f"{rate}; the longest that one began late: {milliseconds(round(outcome.schedule_lag_s * 1e6))} ms")
+        asked += f", changed {times}, to {sensible(changes[-1].rate)} at the end"
+    notes.append(f"{asked}; the longest that one began late: {milliseconds(round(outcome.schedule_lag_s * 1e6))} ms")
     if outcome.not_started:
         due = outcome.requests + outcome.not_started
         notes.append(
@@ -146,7 +146,7 @@ def opening_line(result: ScenarioResult) -> str:
 
 
 def _figures(rps: float, p50_us: int | None, p99_us: int | None) -> str:
-    return f"{sensible(rps)} req/s, p50 {milliseconds(p50_us)}, p99 {milliseconds(p99_us)} ms"
+    return f"{rate(rps)} req/s, p50 {milliseconds(p50_us)}, p99 {milliseconds(p99_us)} ms"
 
 
 def change_words(change: Change) -> str:

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from confman_tui.results.formatting import milliseconds, sensible, wrapped
-from confman_tui.results.model import ScenarioResult, Series, SeriesKind
+from confman_tui.results.formatting import milliseconds, rate, wrapped
+from confman_tui.results.model import Series, SeriesKind
 from confman_tui.results.statistics.curve import LEAST_POINTS, Line
 from confman_tui.results.statistics.noise import difference
-from confman_tui.results.statistics.repeats import runs_of, spreads, typical, values_of
+from confman_tui.results.statistics.repeats import runs_of, typical, values_of
 from confman_tui.results.statistics.series_shape import knee_of, slope_of, typical_rps, whole_points
-from confman_tui.results.tables.columns import aligned
+from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.read_words import read_check_lines
+from confman_tui.results.tables.run_tables import half_width
 from confman_tui.results.tables.sentences import verdict_lines
 from confman_tui.results.thresholds.words import threshold_line
 from confman_tui.settings.values import size_words
@@ -45,12 +46,12 @@ def verdict_of(series: Series) -> list[str]:
         share = f"{rates[-1] / max(rates) * 100:.0f} % of the best throughput"
         return [f"no knee: {value_words(series.kind, points[-1].value)} gets {share}"]
     rps, p99 = (typical(knee.results[0], measure) for measure in ("rps", "p99_us"))
-    line = f"knee at {value_words(series.kind, knee.value)}: {sensible(rps)} req/s, p99 {milliseconds(p99)} ms"
+    line = f"knee at {value_words(series.kind, knee.value)}: {rate(rps)} req/s, p99 {milliseconds(p99)} ms"
     beyond = [(typical_rps(point), point) for point in points if point.value > knee.value]
     if beyond and rps:
         best, at = max(beyond, key=lambda pair: pair[0])
         if series.kind is SeriesKind.PAYLOAD:
-            line += f"; beyond it throughput falls to {sensible(min(rate for rate, _ in beyond))} req/s"
+            line += f"; beyond it throughput falls to {rate(min(rate for rate, _ in beyond))} req/s"
         elif best > 1.005 * rps:
             line += f"; {value_words(series.kind, at.value)} bring {(best / rps - 1) * 100:.0f} % more"
         else:
@@ -111,10 +112,9 @@ def series_table(series: Series) -> str:
     """The series as text of at most 100 columns: a row and a bar per step, what it shows, the verdict on the writes."""
     blocks = [f"{', '.join(series.scenarios)} against {series.kind} · {series.step_s:g} s each · tier {series.tier}"]
     for name in series.scenarios:
-        rows = _table_rows(series, name)
         if len(series.scenarios) > 1:
             blocks.append(name)
-        blocks.append(aligned(rows) if len(rows) > 1 else "nothing was measured")
+        blocks.append(steps_table(series, name).text() or "nothing was measured")
     results = [result for point in series.points for result in point.results]
     lines = [*verdict_of(series), *noise_lines(series), *verdict_lines(results), *read_check_lines(results)]
     for point in series.points:
@@ -125,6 +125,7 @@ def series_table(series: Series) -> str:
     lines += _threshold_lines(series)
     if series.kind is SeriesKind.ENTRIES:
         lines.append("slopes: least squares over the sizes, ± their 95 % confidence; writes pause between requests")
+    lines += dict.fromkeys(text for result in results for text in result.remarks)
     if series.stopped_early:
         lines.append(stop_words(series))
     return "\n".join([*blocks, *(wrapped(line) for line in lines)])
@@ -141,13 +142,14 @@ def _threshold_lines(series: Series) -> list[str]:
     return ["thresholds:", *lines] if lines else []
 
 
-def _table_rows(series: Series, name: str) -> list[tuple[str, ...]]:
+def steps_table(series: Series, name: str) -> Table:
+    """A row and a bar for each step of one of its scenarios."""
     of_entries = series.kind is SeriesKind.ENTRIES
     drawn = "p50_us" if of_entries else "rps"
     pairs = [(point, result) for point in series.points for result in point.results if result.name == name]
     repeated = any(result.repeats for _, result in pairs)
     head = [str(series.kind), "req/s", *(["± 95 %"] if repeated else []), "p50".ljust(_BAR) if of_entries else ""]
-    rows = [(*head, "p50 ms", "p95 ms", "p99 ms", "max ms", "failed")]
+    rows = []
     most = max((typical(result, drawn) or 0.0 for _, result in pairs), default=0.0)
     knee = knee_of(series)
     for point, result in pairs:
@@ -158,18 +160,12 @@ def _table_rows(series: Series, name: str) -> list[tuple[str, ...]]:
         rows.append(
             (
                 value.removesuffix(" users").removesuffix(" user") + mark,
-                sensible(typical(result, "rps")),
-                *([_half_width(result)] if repeated else []),
+                rate(typical(result, "rps")),
+                *([half_width(result, "rps")] if repeated else []),
                 text_bar(share),
                 *(milliseconds(typical(result, measure)) for measure in ("p50_us", "p95_us", "p99_us", "max_us")),
                 f"{failures:,}",
             )
         )
-    return rows
-
-
-def _half_width(result: ScenarioResult) -> str:
-    spread = spreads(result).get("rps")
-    if spread is None or spread.ci95_low is None or spread.ci95_high is None or not spread.mean:
-        return "-"
-    return f"{(spread.ci95_high - spread.ci95_low) / 2 / spread.mean * 100:.1f} %"
+    heading = (*head, "p50 ms", "p95 ms", "p99 ms", "max ms", "failed")
+    return Table(f"Steps of {name}", heading, rows, spare=(head[-1], "max ms", "p95 ms", "p50 ms"))

@@ -58,12 +58,15 @@ def present_words(threshold: ThresholdResult) -> str:
     return f"not yet ({words})" if threshold.state is ThresholdState.OPEN else words
 
 
-def threshold_line(threshold: ThresholdResult) -> str:
-    """``✖ write.p(99)<50ms: 61.2 ms (why)``."""
+def state_words(threshold: ThresholdResult) -> str:
+    """``broken at 61.2 ms (why)``."""
     why = f" ({one_line(threshold.why)})" if threshold.why else ""
-    broken = "broken at " if threshold.state is ThresholdState.BROKEN else ""
-    glyph = GLYPHS[threshold.state]
-    return f"{glyph} {one_line(threshold.expression)}: {broken}{present_words(threshold)}{why}"
+    return f"{'broken at ' * (threshold.state is ThresholdState.BROKEN)}{present_words(threshold)}{why}"
+
+
+def threshold_line(threshold: ThresholdResult) -> str:
+    """``✖ write.p(99)<50ms: broken at 61.2 ms (why)``."""
+    return f"{GLYPHS[threshold.state]} {one_line(threshold.expression)}: {state_words(threshold)}"
 
 
 def failure_words(threshold: ThresholdResult) -> str:

@@ -17,27 +17,25 @@ from textual.events import Resize
 from textual.widgets import Static
 
 from confman_tui.cluster.node_names import short_names
+from confman_tui.results.store import listing
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.kept_runs.circumstances import circumstances, planned
 from confman_tui.tui.kept_runs.course import Course, course
 from confman_tui.tui.kept_runs.reading import OpenedRun
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.rows import DRILL, Row
-from confman_tui.tui.screens.details import BESIDE_WIDTH, DetailsDialog
+from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
+from confman_tui.tui.screens.sheet import Block, said
 from confman_tui.tui.state import UiState, initial
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.graph import LatencyGraph, ThroughputGraph
 from confman_tui.tui.widgets.timeline import ClusterTimeline
-
-LOW_HEIGHT = 32
-"""Below this height of the screen the graphs are lower."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,9 +107,6 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         self.run_worker(self._read(), group="course", exclusive=True, exit_on_error=False)
 
     def on_resize(self, event: Resize) -> None:
-        graphs = self.query_one("#kept-graphs")
-        graphs.set_class(event.size.width >= BESIDE_WIDTH, "beside")
-        graphs.set_class(event.size.height < LOW_HEIGHT, "low")
         self.call_after_refresh(self._draw)
 
     def on_unmount(self) -> None:
@@ -126,11 +121,14 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         if self._window.zoom_in() if closer else self._window.zoom_out():
             self._draw()
 
-    def lines(self) -> tuple[list[Content], list[Content]]:
-        look, manifest = self.look, self.kept.stored.manifest
-        left, right = super().lines() if self.kept.result is not None else (planned(manifest, look), [])
-        facts = circumstances(manifest, look)
-        return left, [*right, Content(""), *facts] if right else facts
+    def columns(self) -> tuple[list[Block], list[Block]]:
+        stored = self.kept.stored
+        if self.kept.result is None:
+            return [said((f"Without figures: {listing.state_of(stored.manifest)}", "warn"))], [
+                listing.kept_table(stored)
+            ]
+        left, right = super().columns()
+        return left, [*right, listing.kept_table(stored)]
 
     async def _read(self) -> None:
         """Show the run over time, after reading it on another thread."""

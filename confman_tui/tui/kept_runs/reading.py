@@ -6,17 +6,15 @@ from __future__ import annotations
 import os
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
-from confman_tui.load.histogram import slots_of
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.graphs.of_latency import Latencies
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_under_way
-from confman_tui.tui.charts.histogram import percentiles_of
-from confman_tui.tui.charts.overlay import Latencies
 from confman_tui.tui.kept_runs.listing import RunRow
 
 
@@ -50,9 +48,8 @@ class ComparedRuns:
     old: tuple[OpenedRun, ...]
     new: tuple[OpenedRun, ...]
     """The runs of each side, oldest first."""
-    old_latencies: Latencies | None
-    new_latencies: Latencies | None
-    """Latencies of all successful requests of a side; None if none of its runs has any."""
+    latencies: tuple[Latencies, Latencies]
+    """Those of all successful requests of each side."""
 
     chosen: tuple[StoredRun, StoredRun]
     """The two runs that the user marked, the older first."""
@@ -93,7 +90,10 @@ def opened(stored: StoredRun) -> OpenedRun:
     series: Series | None = None
     problems: list[str] = []
     try:
-        result = _with_histogram(stored.result(), problems)
+        result = stored.result()
+        # decoded here, which also caches it for the graph
+        if result and result.outcome.max_us and not Latencies.read(result.outcome.histogram, "bar").slots:
+            problems += ["the histogram of its latencies is damaged, and left out"] * bool(result.outcome.histogram)
     except ResultsError as error:
         problems.append(str(error))
     try:
@@ -102,18 +102,6 @@ def opened(stored: StoredRun) -> OpenedRun:
     except ResultsError as error:
         problems.append(str(error))
     return OpenedRun(stored, result, drill, series, tuple(problems))
-
-
-def _with_histogram(result: ScenarioResult | None, problems: list[str]) -> ScenarioResult | None:
-    """The result, without its histogram if that is damaged."""
-    if result is None or not result.outcome.histogram:
-        return result
-    try:
-        percentiles_of(result.outcome.histogram)  # decoded here, which also caches it for the graph
-    except Exception:  # the decoder may raise anything
-        problems.append("the histogram of its latencies is damaged, and left out")
-        return replace(result, outcome=replace(result.outcome, histogram=""))
-    return result
 
 
 def compared(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
@@ -127,7 +115,8 @@ def compared(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
     before, after = _repeats(store, old, new), _repeats(store, new, old)
     comparison = compare_runs(before, after, anyway=True)
     earlier, later = (tuple(opened(run) for run in side) for side in (before, after))
-    return ComparedRuns(comparison, earlier, later, pooled_latencies(earlier), pooled_latencies(later), (old, new))
+    latencies = _pooled(earlier, "before", "old"), _pooled(later, "after", "new")
+    return ComparedRuns(comparison, earlier, later, latencies, (old, new))
 
 
 def _repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
@@ -147,13 +136,9 @@ def _repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredR
     return tuple(same) if any(one.id == run.id for one in same) else (run,)
 
 
-def pooled_latencies(runs: Sequence[OpenedRun]) -> Latencies | None:
-    """The latencies of these runs' successful requests; None if no file has any."""
-    whole: Counter[int] = Counter()
-    for run in runs:
-        if run.result is not None and run.result.outcome.histogram:
-            whole.update(slots_of(run.result.outcome.histogram))
-    return Latencies(whole) if whole else None
+def _pooled(runs: Sequence[OpenedRun], role: str, name: str) -> Latencies:
+    each = (Counter(Latencies.read(run.result.outcome.histogram).slots) for run in runs if run.result is not None)
+    return Latencies(dict(sorted(sum(each, Counter[int]()).items())), role, name)
 
 
 def report(store: RunStore, runs: Sequence[StoredRun]) -> Path:

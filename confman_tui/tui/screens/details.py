@@ -4,72 +4,101 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import partial
-from typing import ClassVar
 
 from textual.app import ComposeResult
-from textual.binding import Binding, BindingType
 from textual.containers import Container
-from textual.content import Content
-from textual.events import Resize
 from textual.widgets import Static
 
-from confman_tui.tui.charts.histogram import histogram_spec
+from confman_tui.load.generator_use import UseTotals
+from confman_tui.results.account import account_of
+from confman_tui.results.formatting import (
+    asked,
+    count,
+    milliseconds,
+)
+from confman_tui.results.graphs.of_latency import Latencies, histogram_graph
+from confman_tui.results.tables import run_tables as tables
+from confman_tui.results.tables.election_words import happened_table
+from confman_tui.results.tables.model import NO_TABLE, Table
+from confman_tui.results.tables.read_words import read_check_line
+from confman_tui.results.tables.sentences import bound_line, comparison_line
 from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.election_card import card
+from confman_tui.tui.node_names import name_of
 from confman_tui.tui.rows import Row
-from confman_tui.tui.screens.details_figures import figures
-from confman_tui.tui.screens.details_outcome import outcome
-from confman_tui.tui.screens.dialog import Box, Dialog
-from confman_tui.tui.widgets.graph import HistogramGraph
-
-BESIDE_WIDTH = 104
-"""From this width of the screen on, the histogram is beside the figures."""
+from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.sheet import Block, Sheet, said
+from confman_tui.tui.verdict import sentence
 
 
-class DetailsDialog(Dialog[None]):
+class DetailsDialog(Sheet):
     """A scenario's figures, of the present run so far or of the last finished one."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("q,enter", "dismiss_dialog", "Close", show=False)]
-
     def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer) -> None:
-        super().__init__()
+        super().__init__(renderer)
         self._row = row
         self._names = names
-        self._renderer = renderer
-        self._shown: object = None
 
     def compose(self) -> ComposeResult:
         with Box(self._row.scenario.name, self.reading_keys, wide=True, id="details-text"):
+            yield Static(id="verdict", markup=False)
             yield from self.above()
             with Container(id="columns"):
                 yield Static(id="figures", markup=False)
-                with Container(id="right"):
-                    if self._row.result is not None and self._row.result.outcome.histogram:
-                        yield HistogramGraph(self._renderer, id="histogram")
-                    yield Static(id="rest", markup=False)
+                yield Container(Container(id="graphs"), Static(id="rest", markup=False), id="right")
 
     def above(self) -> ComposeResult:
         """Widgets above the figures: none for a run of this session, since the dashboard shows its graphs."""
         yield from ()
 
-    def on_mount(self) -> None:
-        self.query_one("#details-text").focus()
-        self._show()
-        self.set_interval(1.0, self._show)
-        result = self._row.result
-        if result is not None and result.outcome.histogram:
-            self.query_one(HistogramGraph).show(partial(histogram_spec, result.outcome.histogram))
+    def stamp(self) -> object:
+        return self._row.requests, self._row.result, self._row.thresholds
 
-    def on_resize(self, event: Resize) -> None:
-        self.query_one("#columns").set_class(event.size.width >= BESIDE_WIDTH, "beside")
+    def show(self) -> None:
+        result, bound = self._row.result, self._row.limit
+        limit = bound_line(self._row.scenario.name, bound) if bound is not None else ""
+        self.write("verdict", said(*([sentence(result)] if result else []), (limit, "warn")))
+        left, right = self.columns()
+        self.write("figures", *left)
+        self.write("rest", *right)
+        self.draw([histogram_graph([Latencies.read(result.outcome.histogram, "bar")])] if result else [])
 
-    def _show(self) -> None:
-        stamp = (self._row.requests, self._row.result, self._row.thresholds)
-        if stamp != self._shown:
-            self._shown = stamp
-            for name, lines in zip(("figures", "rest"), self.lines(), strict=True):
-                self.query_one(f"#{name}", Static).update(Content("\n").join(lines))
+    def columns(self) -> tuple[list[Block], list[Block]]:
+        """What the left and the right column hold."""
+        row, result, name = self._row, self._row.result, partial(name_of, names=self._names)
+        thresholds = tables.thresholds_table([("", one) for one in row.thresholds])
+        if result is None:
+            used = UseTotals()
+            if row.sample is not None:
+                used.add(row.sample, row.generator)
+            generator = tables.generator_table(used.use(), name, "Generator, last second")
+            failed = tables.failures_table(row.failed, row.error_texts, row.requests)
+            return [_so_far(row), thresholds, generator], [failed, tables.shares_table(row.per_node, name)]
+        outcome, reads = result.outcome, result.reads_verdict
+        left: list[Block] = [tables.run_table(result), thresholds, tables.latency_table(result)]
+        left += [tables.opening_table(result), tables.spread_table(result)]
+        left += [said((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]
+        return left, [
+            tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),
+            tables.nodes_table(result, name),
+            happened_table(account_of(result, name), outcome.started),
+            *(partial(card, election, self._names) for election in result.elections),
+            said((read_check_line(reads), "bad" if reads.unexplained else "plain")) if reads else NO_TABLE,
+            tables.generator_table(result.generator, name),
+            Table.of_pairs("Files", *(("", file) for file in result.files), notes=result.remarks),
+        ]
 
-    def lines(self) -> tuple[list[Content], list[Content]]:
-        """The text of the left and of the right column."""
-        row, names, look = self._row, self._names, self.look
-        return figures(row, names, look), outcome(row, names, look)
+
+def _so_far(row: Row) -> Table:
+    """The present run and, of an open loop, its schedule in the last second."""
+    last = row.sample if row.rate is not None else None
+    return Table.of_pairs(
+        "So far",
+        ("requests", count(row.requests)),
+        ("failed", count(row.failures)),
+        ("rate", row.rate and asked(row.rate)),
+        ("due, waiting", last and count(last.not_started)),
+        ("late by at most", last and f"{last.schedule_lag_s * 1000:.1f} ms"),
+        ("p99 from due", last and f"{milliseconds(last.p99_us)} ms (corrected)"),
+        ("p99 from sent", last and f"{milliseconds(last.uncorrected_p99_us)} ms (uncorrected)"),
+    )

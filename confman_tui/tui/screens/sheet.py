@@ -1,40 +1,99 @@
-"""The text of the details dialog: headings, and entries in two columns."""
+"""The base of dialogs that show a result: its tables and graphs, which are those of the reports."""
 
 from __future__ import annotations
 
-from rich.cells import cell_len
+from collections.abc import Callable, Iterator, Sequence
+from itertools import chain, repeat
+from typing import ClassVar
+
+from textual.binding import Binding, BindingType
 from textual.content import Content
+from textual.events import Resize
+from textual.widgets import Static
 
+from confman_tui.results.graphs.model import Graph
+from confman_tui.results.tables.model import Table, Tone
+from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.colours import Look
-from confman_tui.tui.text import wrap
+from confman_tui.tui.screens.dialog import Box, Dialog
+from confman_tui.tui.text import clean, wrap
+from confman_tui.tui.widgets.graph import ResultGraph
+
+BESIDE_WIDTH, LOW_HEIGHT = 104, 32
+"""From this width of the screen on, parts stand side by side; below this height, graphs are lower."""
+_MOST_LINES = 12
+"""Of one text."""
+
+Block = Table | Callable[[int, Look], list[Content]]
+"""A table, or what makes lines for a width."""
 
 
-class Sheet:
-    """Collects the lines."""
+class Sheet(Dialog[None]):
+    """Follows a result while it grows. A subclass composes a `Box` with texts and a container ``graphs``."""
 
-    LEFT = 19
-    WRAP = 34
-    """Width of a text that takes several lines."""
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("q,enter", "dismiss_dialog", "Close", show=False)]
 
-    def __init__(self, look: Look) -> None:
-        self.look = look
-        self.lines: list[Content] = []
+    def __init__(self, renderer: ChartRenderer) -> None:
+        super().__init__()
+        self._renderer = renderer
+        self._shown: object = None
 
-    def heading(self, text: str) -> None:
-        """A heading, after an empty line."""
-        if self.lines:
-            self.lines.append(Content(""))
-        self.lines.append(Content.assemble((text, f"bold {self.look.accent}")))
+    def stamp(self) -> object:
+        """Changes when there is something else to show."""
 
-    def paragraph(self, left: str, text: str, style: str = "") -> None:
-        """An entry whose text may take several lines."""
-        for number, part in enumerate(wrap(text, self.WRAP, 6)):
-            if number:
-                self.lines.append(Content.assemble(" " * (self.LEFT + 2), (part, style or self.look.text)))
-            else:
-                self.entry(left, part, style)
+    def show(self) -> None:
+        """Fill it, by `write` and `draw`."""
 
-    def entry(self, left: str, right: str, style: str = "") -> None:
-        """One line with a name and its value."""
-        pad = " " * max(1, self.LEFT - cell_len(left)) if left else ""
-        self.lines.append(Content.assemble("  ", (left, self.look.dim), pad, (right, style or self.look.text)))
+    def on_mount(self) -> None:
+        self.query_one(Box).focus()
+        self.set_interval(0.5, self._follow)
+
+    def on_resize(self, event: Resize) -> None:
+        self.set_class(event.size.width >= BESIDE_WIDTH, "beside")
+        self.set_class(event.size.height < LOW_HEIGHT, "low")
+        self.call_after_refresh(self._follow)
+
+    def _follow(self) -> None:
+        stamp = (self.stamp(), [text.size.width for text in self.query(Static)])
+        if stamp != self._shown and self.is_attached:
+            self._shown = stamp
+            self.show()
+
+    def write(self, id: str, *blocks: Block) -> None:
+        """Show these below one another in the text with this id."""
+        text, look = self.query_one(f"#{id}", Static), self.look
+        width = text.content_size.width or 60
+        parts = [list(lines_of(one, width, look)) if isinstance(one, Table) else one(width, look) for one in blocks]
+        text.update(Content("\n\n").join(Content("\n").join(lines) for lines in parts if lines))
+
+    def draw(self, graphs: Sequence[Graph | None]) -> None:
+        """Show these graphs."""
+        place, shown = self.query_one("#graphs"), list(filter(None, graphs))
+        widgets = list(place.query(ResultGraph))
+        more = [ResultGraph(self._renderer) for _ in shown[len(widgets) :]]
+        place.mount(*more)
+        for widget, graph in zip([*widgets, *more], chain(shown, repeat(None)), strict=False):
+            widget.show_graph(graph)
+
+
+def said(*sentences: tuple[str, Tone], title: str = "") -> Table:
+    """Sentences as a block."""
+    return Table.of_pairs(title, *(("", text, tone) for text, tone in sentences))
+
+
+def lines_of(table: Table, width: int, look: Look) -> Iterator[Content]:
+    """A table in this many cells. Values of pairs and notes take several lines where they need them."""
+    colours = {"good": look.good, "bad": f"bold {look.alarm}", "warn": look.warn, "plain": look.text}
+    styles = chain((colours[tone] for tone in table.tones), repeat(look.text))
+    if table and table.title:
+        yield Content.assemble((clean(table.title), f"bold {look.accent}"))
+    if table.heading:
+        yield from map(Content.assemble, zip(table.lines(width), chain([look.dim], styles), strict=False))
+    else:
+        left = max((len(row[0]) + 2 for row in table.rows if 0 < len(row[0]) < width // 2), default=0)
+        for (name, value), style in zip(table.rows, styles, strict=False):
+            name, value, at = (name, value, left) if len(name) < width // 2 else ("", f"{name}: {value}", 0)
+            for number, part in enumerate(wrap(clean(value), width - at, _MOST_LINES)):
+                yield Content.assemble((("" if number else name).ljust(at), look.dim), (part, style))
+    for note in table.notes:
+        yield from (Content.assemble((part, look.dim)) for part in wrap(clean(note), width, _MOST_LINES))

@@ -8,12 +8,13 @@ from functools import partial
 from itertools import count
 from typing import Any, ClassVar
 
+from confman_tui.results.graphs import model
 from confman_tui.tui.charts.axis import TimeAxis, span_words
-from confman_tui.tui.charts.curves import Curve
-from confman_tui.tui.charts.graphs import LatencyPlot, LegendItem, ThroughputPlot, TimePlot
+from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot
 from confman_tui.tui.charts.health import HealthPlot
 from confman_tui.tui.charts.heartbeats import HeartbeatPlot
 from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.sizing import LegendItem, legend_of, spec_of
 from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.charts.strips import Row
 from confman_tui.tui.history.history import History
@@ -137,6 +138,7 @@ class TimeGraph(Graph):
 
     def over(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
         """What `show` takes to draw this period. ``names``: short names of the nodes by base URL."""
+        self.plot.names = names
         return partial(self.plot.spec, axis, history)
 
     @property
@@ -179,10 +181,11 @@ class LatencyGraph(TimeGraph):
 
     def over(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
         """As `TimeGraph.over`; without any request in this period, how fast the nodes answered health checks."""
+        self._health.names = names
 
         def spec(width: int, height: int) -> GraphSpec | None:
             drawn = self.plot.spec(axis, history, width, height)
-            health = self._health.spec(axis, history, names, width, height) if drawn is None else None
+            health = self._health.spec(axis, history, width, height) if drawn is None else None
             self._idle = health is not None
             return drawn if health is None else health
 
@@ -196,47 +199,21 @@ class HeartbeatGraph(TimeGraph):
     PLOT = HeartbeatPlot
     MERGED = "worst"
 
-    def over(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
-        """As `TimeGraph.over`."""
-        assert isinstance(self.plot, HeartbeatPlot)
-        self.plot.names = names
-        return super().over(axis, history, names)
 
+class ResultGraph(Graph):
+    """One of the graphs that reports have, too."""
 
-class HistogramGraph(Graph):
-    """How often each latency occurred, from a run's HdrHistogram."""
-
-    TITLE = "latency histogram · requests per bucket"
-
-
-class DrillStrip(Graph):
-    """Acknowledged writes around a fault: one round of a drill, small."""
-
-    TITLE = "acknowledged writes per 0.1 s from the fault"
-
-
-class CurveGraph(Graph):
-    """Throughput or latency of a series, against the value that changes between its steps."""
-
-    def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
-        super().__init__(renderer, **options)
-        self._title = ""
-        self._legend: tuple[LegendItem, ...] = ()
+    _graph: model.Graph | None = None
 
     @property
     def legend(self) -> tuple[LegendItem, ...]:
-        return self._legend
+        return legend_of(self._graph) if self._graph else ()
 
     @property
     def title(self) -> str:
-        return self._title
+        return self._graph.heading if self._graph else self.TITLE
 
-    def show_curve(self, title: str, build: Callable[[int, int], Curve]) -> None:
-        """Draw what ``build`` gives for a width and a height, under this title."""
-
-        def spec(width: int, height: int) -> GraphSpec | None:
-            drawn, self._legend = build(width, height)
-            return drawn
-
-        self._title = title
-        self.show(spec)
+    def show_graph(self, graph: model.Graph | None) -> None:
+        """Draw it; None: nothing."""
+        self._graph = graph
+        self.show(partial(spec_of, graph) if graph else None)

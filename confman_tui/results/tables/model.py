@@ -1,0 +1,77 @@
+"""A table as plain texts. The terminal, the screen, HTML and Markdown all render this one."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import Literal
+
+from confman_tui.results.formatting import one_line, wrapped
+
+WIDTH = 100
+"""The greatest width of a printed table, in columns of the terminal."""
+
+Tone = Literal["good", "bad", "warn", "plain"]
+Pair = tuple[str, object] | tuple[str, object, Tone]
+"""A name with its value."""
+
+
+@dataclass(slots=True)
+class Table:
+    """A table with its heading; false if it has nothing to say. Control characters in its texts are replaced."""
+
+    title: str
+    heading: Sequence[str]
+    """Titles of the columns; empty for rows of a name and a value."""
+    rows: Sequence[Sequence[str]]
+    notes: Sequence[str] = ()
+    """Sentences below it; empty ones are left out."""
+    texts: int = 1
+    """Number of text columns at the left; the others are figures."""
+    tones: Sequence[Tone] = ()
+    """Of the rows, if they differ; a word or glyph in the row shows the same."""
+    spare: Sequence[str] = ()
+    """Titles of the columns that give way where it is too wide, the first one first."""
+
+    def __post_init__(self) -> None:
+        self.title = one_line(self.title)
+        self.rows = [tuple(one_line(cell, 400) for cell in row) for row in self.rows]
+        self.notes = [one_line(note, 600) for note in self.notes if note]
+
+    def __bool__(self) -> bool:
+        return bool(self.rows or self.notes)
+
+    @classmethod
+    def of_pairs(cls, title: str, *pairs: Pair, notes: Sequence[str] = ()) -> Table:
+        """Names with their values; those whose value is false are left out."""
+        known = [pair for pair in pairs if pair[1]]
+        tones: list[Tone] = [pair[2] if len(pair) == 3 else "plain" for pair in known]
+        return cls(title, (), [(pair[0], str(pair[1])) for pair in known], notes, 2, tones)
+
+    def first(self, most: int) -> Table:
+        """No more than this many rows and notes."""
+        cut = f"The first {most} of {len(self.rows):,} rows." * (len(self.rows) > most)
+        return replace(self, rows=self.rows[:most], notes=(cut, *self.notes[:most]))
+
+    def lines(self, width: int = WIDTH) -> list[str]:
+        """The heading and the rows in columns. Where they are too wide, spare ones go, then the first is cut."""
+        rows = [row for row in (self.heading, *self.rows) if row and self.rows]
+        widths = {place: max(map(len, column)) for place, column in enumerate(zip(*rows, strict=True))}
+
+        def over() -> int:
+            return sum(widths.values()) + 2 * (len(widths) - 1) - width
+
+        for title in self.spare:
+            if over() > 0 and title in self.heading:
+                del widths[self.heading.index(title)]
+        if self.heading and over() > 0:
+            widths[0] = max(min(8, widths[0]), widths[0] - over())
+        forms = {place: f"{'<' if place < self.texts else '>'}{size}" for place, size in widths.items()}
+        return ["  ".join(f"{one_line(row[at], widths[at]):{forms[at]}}" for at in widths).rstrip() for row in rows]
+
+    def text(self, width: int = WIDTH) -> str:
+        """For a terminal or a log, with the notes."""
+        return "\n".join([*self.lines(width), *map(wrapped, self.notes)])
+
+
+NO_TABLE = Table("", (), ())

@@ -1,0 +1,224 @@
+"""The tables of one run's figures."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from confman_tui.cluster.write_verdict import Verification
+from confman_tui.core.percentiles import is_greatest, nearest_ranks
+from confman_tui.load.failure_rows import failure_rows
+from confman_tui.load.generator_use import GeneratorUse
+from confman_tui.load.run_model import Cause
+from confman_tui.results.account import Name
+from confman_tui.results.formatting import (
+    NOTHING,
+    asked,
+    count,
+    milliseconds,
+    per_cent,
+    rate,
+    seconds,
+    sensible,
+    short_node,
+)
+from confman_tui.results.graphs.of_latency import Latencies
+from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
+from confman_tui.results.statistics.repeats import runs_of, spreads
+from confman_tui.results.tables.model import NO_TABLE, Pair, Table, Tone
+from confman_tui.results.tables.return_words import unserved_words
+from confman_tui.results.tables.sentences import MEASURE_WORDS, READS_WORDS, nodes_words, users_note
+from confman_tui.results.thresholds.words import GLYPHS, state_words
+from confman_tui.settings.values import size_words
+
+_PERCENTILES = (
+    *(("p50", 50.0, "p50_us"), ("p90", 90.0, "p90_us"), ("p95", 95.0, "p95_us"), ("p99", 99.0, "p99_us")),
+    *(("p99.9", 99.9, "p999_us"), ("p99.99", 99.99, "p9999_us"), ("max", 100.0, "max_us")),
+)
+_GAUGE_WORDS = {
+    "engine_cpu": "cpu load's thread, %",
+    "engine_wait": "no core for it, %",
+    "program_cpu": "cpu whole program, %",
+    "machine_cpu": "cpu all cores, %",
+    "hub_lag_ms": "lag load's loop, ms",
+    "conductor_lag_ms": "lag session's loop, ms",
+    "screen_lag_ms": "lag screen's loop, ms",
+    "in_flight": "in flight",
+    "oldest_in_flight_s": "oldest in flight, s",
+}
+_MOST_TEXTS = 20
+
+
+def figure(measure: str, value: float | None) -> str:
+    """One of `MEASURE_WORDS` in a table."""
+    return rate(value) if measure == "rps" else milliseconds(value)
+
+
+def run_table(result: ScenarioResult) -> Table:
+    """What ran, and how many requests it made."""
+    outcome, last = result.outcome, "".join(f", {asked(one.rate)} at the end" for one in result.rate_changes[-1:])
+    redirects = f"{milliseconds(outcome.redirect_p50_us)} ms median, max {milliseconds(outcome.redirect_max_us)}"
+    return Table.of_pairs(
+        "Run",
+        ("scenario", users_note(result)),
+        ("users", result.users),
+        ("seconds", f"{result.duration_s:.1f}"),
+        ("reads from", result.reads and READS_WORDS[result.reads]),
+        ("entries before", count(result.entries_before) if result.entries_before >= 0 else "not known"),
+        ("payload", size_words(result.payload_bytes) if result.payload_bytes else "not known"),
+        ("requests", count(outcome.requests)),
+        ("reads, writes ok", f"{outcome.reads_ok:,}, {outcome.writes_ok:,}"),
+        ("throughput", f"{rate(outcome.rps)} req/s"),
+        ("redirected", count(outcome.redirected)),
+        ("redirects took", outcome.redirect_p50_us and redirects),
+        ("rate", result.rate and asked(result.rate) + last),
+        ("never began", result.rate and count(outcome.not_started), "warn" if outcome.not_started else "plain"),
+        ("late by at most", result.rate and f"{outcome.schedule_lag_s * 1000:.1f} ms"),
+        ("request timeout", f"{result.request_timeout_s:g} s"),
+        ("note", result.note, "warn"),
+    )
+
+
+def latency_table(result: ScenarioResult) -> Table:
+    """Percentiles in ms of successful requests, separately for reads and writes if there were both, and uncorrected for
+    an open loop."""
+    outcome = result.outcome
+    if outcome.max_us is None:
+        return NO_TABLE
+    columns = {"all": [getattr(outcome, field) for _, _, field in _PERCENTILES]}
+    for name, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
+        if outcome.reads_ok and outcome.writes_ok and (held := Latencies.read(text).slots):
+            columns[name] = list(nearest_ranks(held, [percent for _, percent, _ in _PERCENTILES]))
+    notes = []
+    if outcome.uncorrected is not None:
+        columns["uncorrected"] = [getattr(outcome.uncorrected, field) for _, _, field in _PERCENTILES]
+        notes.append("Uncorrected: from the actual start of each request, the others from when it was due.")
+    succeeded = outcome.reads_ok + outcome.writes_ok
+    if vague := [name for name, percent, _ in _PERCENTILES[:-1] if succeeded and is_greatest(percent, succeeded)]:
+        notes.append(f"Of {succeeded:,} requests {' and '.join(vague)} can only be the slowest one.")
+    rows = [(one[0], *map(milliseconds, found)) for one, *found in zip(_PERCENTILES, *columns.values(), strict=True)]
+    return Table("Latency in ms", ("", *columns), rows, notes)
+
+
+def opening_table(result: ScenarioResult) -> Table:
+    """The first seconds beside the rest."""
+    first = result.outcome.opening
+    if first is None:
+        return NO_TABLE
+    rows = [
+        (MEASURE_WORDS[name], figure(name, getattr(first, name)), figure(name, getattr(first, f"rest_{name}")))
+        for name in ("rps", "p50_us", "p99_us")
+    ]
+    title = "Warm-up, left out" if first.left_out else "At first"
+    return Table(title, ("", f"first {first.seconds:.1f} s", "then"), rows)
+
+
+def repeats_table(result: ScenarioResult) -> Table:
+    """Each run of a repeated scenario."""
+    rows = [
+        (f"run {run.number}{' (stopped)' * run.stopped_early}", *cells, count(run.failures))
+        for run in runs_of(result)
+        for cells in [[figure(name, getattr(run, name)) for name in MEASURE_WORDS]]
+    ]
+    heading = ("", *MEASURE_WORDS.values(), "failed")
+    return Table("Repeated runs", heading, rows, spare=("p95 ms", "max ms", "p50 ms")) if len(rows) > 1 else NO_TABLE
+
+
+def spread_table(result: ScenarioResult) -> Table:
+    """How each figure is spread over repeated runs."""
+    rows, runs = [], 0
+    for name, one in spreads(result).items():
+        cells = [figure(name, value) for value in (one.median, one.min, one.max, one.mad, one.mean)]
+        within = NOTHING if one.ci95_low is None else f"{figure(name, one.ci95_low)} … {figure(name, one.ci95_high)}"
+        rows.append((f"  {MEASURE_WORDS[name]}", *cells, within, half_width(result, name)))
+        runs = runs or one.runs
+    heading = (f"{result.name}, {runs} runs", "median", "min", "max", "mad", "mean", "95 % confidence", "±")
+    return Table("Spread", heading, rows, spare=("mad", "mean", "±", "min", "max"))
+
+
+def half_width(result: ScenarioResult, measure: str) -> str:
+    """Half the confidence interval of a figure, in per cent of its mean."""
+    one = spreads(result).get(measure)
+    return f"{(one.ci95_high / one.mean - 1) * 100:.1f} %" if one and one.ci95_high and one.mean else NOTHING
+
+
+def failures_table(failed: Mapping[Cause, int], texts: Mapping[str, int], requests: int) -> Table:
+    """Failed requests by cause, and below them the errors' own words."""
+    found = dict(failure_rows(failed, texts))
+    rows = [(cause, count(many), per_cent(many, requests)) for cause, many in found.items()]
+    notes = [f"{texts[text]:,} × {text}" for text in sorted(texts, key=lambda one: -texts[one]) if text not in found]
+    heading = ("cause", "requests", "of all")
+    return Table("Failures by cause", heading, rows, notes[:_MOST_TEXTS], tones=["bad"] * len(rows))
+
+
+def nodes_table(result: ScenarioResult, name: Name = short_node) -> Table:
+    """The requests that each node received."""
+    outcome, lasted = result.outcome, max(result.outcome.ended - result.outcome.started, 1e-9)
+    if not outcome.by_node:
+        return shares_table(outcome.per_node, name)
+    rows = [
+        (name(one.node), *map(count, (one.reads, one.writes, one.failed)), rate(one.ok / lasted), *latencies)
+        for one in outcome.by_node
+        for latencies in [map(milliseconds, (one.p50_us, one.p99_us))]
+    ]
+    notes = [f"{name(one.node)} {words}" for one in result.availability if (words := unserved_words(one))]
+    notes += ["A request that was redirected counts for the node that it was sent to first."] * bool(outcome.redirected)
+    heading = ("node", "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
+    return Table("Requests per node", heading, rows, notes, spare=("p50 ms", "req/s"))
+
+
+def shares_table(per_node: Mapping[str, int], name: Name) -> Table:
+    """The same where only their numbers are known."""
+    sent = sum(per_node.values())
+    rows = [(name(node), count(many), per_cent(many, sent)) for node, many in sorted(per_node.items())]
+    return Table("Requests per node", ("node", "requests", "of all"), rows)
+
+
+def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table:
+    """The state of each threshold, failed ones first. Each comes with its step of a series, or an empty text."""
+    ordered = sorted(thresholds, key=lambda pair: not pair[1].failed)
+    rows = [(f"{GLYPHS[one.state]} {one.expression} {step}".rstrip(), state_words(one)) for step, one in ordered]
+    tones: dict[ThresholdState, Tone] = {ThresholdState.HELD: "good", ThresholdState.OPEN: "plain"}
+    return Table("Thresholds", (), rows, texts=2, tones=[tones.get(one.state, "bad") for _, one in ordered])
+
+
+def verification_table(v: Verification | None, name: Name = short_node) -> Table:
+    """What became of the writes."""
+    if v is None:
+        return NO_TABLE
+    broken: list[Pair] = [
+        (str(one.breach), "; ".join([one.key, *(f"{name(node)}: {what}" for node, what in one.holds.items())]), "bad")
+        for one in v.broken[:_MOST_TEXTS]
+    ]
+    more = len(v.broken) - len(broken)
+    return Table.of_pairs(
+        "Writes, read back",
+        ("not judged", not v.judged and (v.note or "nothing was read back"), "warn" if v.missed else "plain"),
+        ("lost", (v.judged or v.failed) and count(v.lost), "bad" if v.lost else "good"),
+        ("diverged", v.diverged and f"{v.diverged:,} (different for good on one node)", "bad"),
+        ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' * bool(v.late)})", "bad"),
+        ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
+        ("acknowledged", count(v.acknowledged) + f" ({v.by_probe:,} of the probe)" * bool(v.by_probe)),
+        ("read back", f"{v.checked:,} {nodes_words(v)}".rstrip() + f", in {seconds(v.seconds)}"),
+        ("turned down", count(v.refused)),
+        ("outcome unknown", f"{v.unknown:,}, {v.recovered:,} of them there"),
+        ("on too few nodes", v.unproven, "warn"),
+        ("not caught up", v.not_caught_up, "warn"),
+        ("not read back", v.unread, "warn"),
+        ("judged without", ", ".join(f"{name(one.node)} ({one.why})" for one in v.without), "warn"),
+        *broken,
+        notes=(v.note * v.judged, f"{more:,} more such writes stand in the run's _lost.csv." * (more > 0)),
+    )
+
+
+def generator_table(use: GeneratorUse | None, name: Name = short_node, title: str = "Generator and nodes") -> Table:
+    """What the generator and its machine used."""
+    if use is None:
+        return NO_TABLE
+    found = {words: use.gauges[gauge] for gauge, words in _GAUGE_WORDS.items() if gauge in use.gauges}
+    found |= {f"cpu {worker[:40]}, %": used for worker, used in sorted(use.worker_cpu.items())}
+    found |= {f"cpu {name(node)}, %": used for node, used in sorted(use.node_cpu.items())}
+    rows = [
+        (words, *(f"{value * 100:.0f}" if words.endswith("%") else sensible(value) for value in (used.mean, used.max)))
+        for words, used in found.items()
+    ]
+    return Table(title, ("", "mean", "max"), rows)

@@ -1,0 +1,105 @@
+"""Fits a graph of `confman_tui.results.graphs.model` into cells, as a spec for the renderer."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+
+from confman_tui.results.graphs.model import Axis, Graph, Line, Unit
+from confman_tui.tui.charts.marks import keep_apart
+from confman_tui.tui.charts.spec import GraphSpec, Layer, Mark
+from confman_tui.tui.charts.ticks import headroom
+
+LEFT = 5
+"""Width of the value labels and the axis: constant, so that the picture does not shift sideways."""
+LABELS_FROM = 46
+"""Least width of a graph that names its series at the right edge."""
+LegendItem = tuple[str, str, str]
+"""(glyph, word, role)."""
+_HEAVY = ("p99", "after", "good")
+"""Roles whose lines stand out, also without colour."""
+
+
+def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
+    """The graph in this many cells. Its x axis is in its own unit if it begins at 0, else in shares of its length."""
+    x, rows = graph.x, max(height - 2, 1)
+    spec = GraphSpec(width, height, x.high if x.low == 0 else 1.0, 0.0, 1.0)
+    fit_axis(spec, graph.y)
+    if width >= LABELS_FROM and graph.y.log:
+        spec.right = _labels([line for line in graph.lines if line.name and any(line.points)], spec, rows)
+    columns = columns_of(spec)
+    free = columns + 9.0
+    # the last label matters most: earlier ones are shown where there is room
+    for value, label in reversed(x.ticks(max(columns // 8, 2), across=True)):
+        middle = x.share(value) * columns
+        if middle + len(label) / 2 <= free:
+            spec.x_ticks.insert(0, (round(x.share(value) * spec.x_end, 4), label))
+            free = middle - len(label) / 2 - 1
+    spec.layers = [layer for line in graph.lines for layer in _layers(line, x, spec)]
+    spec.marks = [Mark(x.share(mark.x) * spec.x_end, mark.text, mark.role) for mark in graph.marks]
+    keep_apart(spec.marks, columns, spec.x_end)
+    return spec
+
+
+def legend_of(graph: Graph) -> tuple[LegendItem, ...]:
+    """The lines with a name, each with a glyph that looks like it."""
+    glyphs = {"area": "█", "bars": "█", "dots": "•"}
+    named = [line for line in graph.lines if line.name]
+    return tuple((glyphs.get(one.kind, "▄" if one.role in _HEAVY else "⠤"), one.name, one.role) for one in named)
+
+
+def columns_of(spec: GraphSpec) -> int:
+    """Cells between the labels at its left and at its right."""
+    return max(spec.width - LEFT - max((len(text) for _, text, _ in spec.right), default=0), 4)
+
+
+def fit_axis(spec: GraphSpec, y: Axis) -> None:
+    """Give a spec this y axis, with a row for marks above it."""
+    rows = max(spec.height - 2, 1)
+    ticks = y.ticks(max(rows // 2, 2) if y.log else min(max(rows // 2, 2), 6))
+    counted = y.unit in (Unit.PER_SECOND, Unit.NUMBER) and y.high >= 1
+    spec.y_ticks = [(value, text.rjust(LEFT - 1)) for value, text in ticks if not (counted and value % 1)]
+    spec.log, spec.y_low = y.log, y.low
+    spec.y_high = y.low * (y.high / y.low) ** headroom(rows) if y.log else y.high * headroom(rows)
+
+
+def _layers(line: Line, x: Axis, spec: GraphSpec) -> Iterator[Layer]:
+    stretches = [list(filter(None, points)) for known, points in groupby(line.points, bool) if known]
+    runs = [
+        ([round(x.share(at) * spec.x_end, 4) for at, _ in points], [round(min(y, spec.y_high), 4) for _, y in points])
+        for points in stretches
+    ]
+    match line.kind:
+        case "bars":
+            yield Layer("columns", line.role, [_bars(*run, spec) for run in runs], heavy=True)
+        case "ranges":
+            yield Layer("columns", line.role, runs, "│")
+        case "dots":
+            yield Layer("points", line.role, runs, "•")
+        case kind:
+            yield Layer(kind, line.role, runs, heavy=kind == "line" and line.role in _HEAVY)
+            if line.tips:
+                yield Layer("points", line.role, runs, "●")
+
+
+def _bars(xs: Sequence[float], ys: Sequence[float], spec: GraphSpec) -> tuple[list[float], list[float]]:
+    """A column in each half cell that a bar covers; the lowest still shows as one dot."""
+    half, dot = spec.x_end / columns_of(spec) / 2, spec.y_high / max(spec.height - 2, 1) / 4
+    found: tuple[list[float], list[float]] = ([], [])
+    for left, right, top in zip(xs[::2], xs[1::2], ys[1::2], strict=True):
+        for place in range(round(left / half), max(round(right / half), round(left / half) + 1)):
+            found[0].extend([(place + 0.5) * half] * 2)
+            found[1].extend((dot / 2, max(top - dot / 2, dot / 2)))
+    return found
+
+
+def _labels(lines: Sequence[Line], spec: GraphSpec, rows: int) -> list[tuple[float, str, str]]:
+    """(y, text, role): the last word of each line's name beside its last point, each in a row of its own."""
+    y = Axis(spec.y_low, spec.y_high, log=True)
+    ends = [(max(filter(None, line.points))[1], line) for line in reversed(lines)]
+    ends = sorted(ends, key=lambda end: -end[0])[-rows:]
+    found, above = [], rows
+    for below, (value, line) in zip(range(len(ends) - 1, -1, -1), ends, strict=True):
+        above = max(min(int(y.share(value) * rows), above - 1), below)
+        found.append((y.low * (y.high / y.low) ** ((above + 0.5) / rows), f" {line.name.split()[-1]}", line.role))
+    return found
