@@ -40,11 +40,3 @@ def entry_bytes(value_bytes: int) -> int:
 def time_for(size_bytes: int) -> float:
     """Additional seconds for a request or an answer of this size."""
     return size_bytes / LEAST_BYTES_PER_S
-
-
-def size_words(size_bytes: int) -> str:
-    """``64 KB``, ``1 MB``, ``1 GB``: rounded to the unit, for a sentence."""
-    for unit, name in ((1024 * MB, "GB"), (MB, "MB"), (KB, "KB")):
-        if size_bytes >= unit:
-            return f"{size_bytes / unit:.4g} {name}"
-    return f"{size_bytes} bytes"

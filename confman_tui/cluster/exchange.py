@@ -25,6 +25,7 @@ from confman_tui.cluster.http_failures import plain
 from confman_tui.cluster.light_transport import MOST_BYTES, LightTransport
 from confman_tui.cluster.redirects import FOLLOWED, NO_OTHERS, OTHERS, target_of
 from confman_tui.cluster.tls import plain_context
+from confman_tui.settings.values import size_words
 from confman_tui.systems.interface import UNKNOWN_CLIENT, Account, Request, System
 
 BLOCK_BYTES: Final = 16 * bounds.KB
@@ -270,4 +271,4 @@ class Exchange:
 
 def oversized(node: str, limit: int) -> OversizedError:
     """The error for an answer that is larger than ``limit`` bytes."""
-    return OversizedError(f"{node} answers with more than {bounds.size_words(limit)}, the most that is taken for this")
+    return OversizedError(f"{node} answers with more than {size_words(limit)}, the most that is taken for this")

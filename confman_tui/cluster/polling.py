@@ -17,7 +17,7 @@ from math import ceil
 import httpx
 
 from confman_tui.cluster.addresses import normalise
-from confman_tui.cluster.bounds import HEALTH_BYTES, size_words
+from confman_tui.cluster.bounds import HEALTH_BYTES
 from confman_tui.cluster.exchange import compression_of
 from confman_tui.cluster.http_failures import classify, plain
 from confman_tui.cluster.light_transport import LightTransport
@@ -28,6 +28,7 @@ from confman_tui.cluster.watch_mode import DEFAULT_POLL_S, LATE_POLL_S
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
 from confman_tui.core.errors import ClusterError
+from confman_tui.settings.values import size_words
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
 

@@ -20,6 +20,8 @@ class Watched:
         """The time of the first view."""
         self.longest_s = 0.0
         """The longest time without a leader that is over, in seconds."""
+        self.evidence = ""
+        """That of the latest spurious election."""
         self._without_s = 0.0
         self._without_since: float | None = None
         """Since when nobody leads; None while a node does."""
@@ -45,6 +47,7 @@ class Watched:
                 self._without_since = None
             case Election() if not news.stalled:
                 self._causes[news.origin] = news.cause or ElectionCause.UNKNOWN
+                self.evidence = news.evidence if news.cause is ElectionCause.SPURIOUS else self.evidence
         if isinstance(news, ClusterView):
             self.began, self.view = self.began or news.at, news
 

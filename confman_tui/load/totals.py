@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict, deque
 from collections.abc import Mapping
+from dataclasses import asdict
 
 from confman_tui.cluster.watch_mode import late_write_s
 from confman_tui.core.percentiles import nearest_ranks
 from confman_tui.load.histogram import LatencyCounts, encode, percentiles_us
-from confman_tui.load.run_model import Cause, NodeOutcome, Opening, RunOutcome, SecondSample, Uncorrected
+from confman_tui.load.run_model import Cause, NodeOutcome, Opening, Percentiles, RunOutcome, SecondSample
 from confman_tui.load.second import Failure, SecondCounts, add_up
 
 OPENING_S = 2.0
@@ -168,7 +169,6 @@ class RunTotals:
         reads, writes, whole = sums.of(False), sums.of(True), sums.of(False, True)
         by_node = sums.by_node()
         causes, texts = _failures_of(sums.failures)
-        percents = percentiles_us(whole, _RUN_PERCENTS)
         return RunOutcome(
             started=started,
             ended=max(ended, started),
@@ -178,14 +178,7 @@ class RunTotals:
             error_texts=texts,
             reads_ok=reads.total,
             writes_ok=writes.total,
-            p50_us=percents[50.0],
-            p90_us=percents[90.0],
-            p95_us=percents[95.0],
-            p99_us=percents[99.0],
-            p999_us=percents[99.9],
-            p9999_us=percents[99.99],
-            max_us=whole.greatest,
-            histogram=encode(whole.histogram()),
+            **asdict(_percentiles(whole)),
             read_histogram=encode(reads.histogram()),
             write_histogram=encode(writes.histogram()),
             per_node={held.node: held.requests for held in by_node},
@@ -197,7 +190,7 @@ class RunTotals:
             redirect_p50_us=percentiles_us(sums.redirects, (50.0,))[50.0],
             redirect_max_us=sums.redirects.greatest,
             opening=self._opening_outcome(ended, left_out=left_out),
-            uncorrected=_uncorrected_outcome(sums.uncorrected) if self._open_loop else None,
+            uncorrected=_percentiles(sums.uncorrected) if self._open_loop else None,
             not_started=self._not_started,
             schedule_lag_s=sums.schedule_lag_s,
             by_node=by_node,
@@ -233,15 +226,6 @@ def _failures_of(failures: Mapping[Failure, int]) -> tuple[dict[Cause, int], dic
     return causes, texts
 
 
-def _uncorrected_outcome(counts: LatencyCounts) -> Uncorrected:
-    percents = percentiles_us(counts, _RUN_PERCENTS)
-    return Uncorrected(
-        p50_us=percents[50.0],
-        p90_us=percents[90.0],
-        p95_us=percents[95.0],
-        p99_us=percents[99.0],
-        p999_us=percents[99.9],
-        p9999_us=percents[99.99],
-        max_us=counts.greatest,
-        histogram=encode(counts.histogram()),
-    )
+def _percentiles(counts: LatencyCounts) -> Percentiles:
+    p50, p90, p95, p99, p999, p9999 = percentiles_us(counts, _RUN_PERCENTS).values()
+    return Percentiles(p50, p90, p95, p99, p999, p9999, counts.greatest, encode(counts.histogram()))

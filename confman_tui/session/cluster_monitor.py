@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from typing import Protocol
 
 from confman_tui.cluster.api import NotConfmanError
@@ -17,12 +17,12 @@ from confman_tui.cluster.metrics.activity import NodeScrape
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.node_names import short_names
 from confman_tui.cluster.observer.client import Observer
+from confman_tui.cluster.observer.messages import ObserverOptions
 from confman_tui.cluster.observer.shared_times import SharedWriteTimes
-from confman_tui.cluster.reads.register import DEFAULT_PACE, Operation, RegisterPace
+from confman_tui.cluster.reads.register import Operation
 from confman_tui.cluster.states import STATE_WORDS, ClusterView, Fact, NodeState, Poll, PollKind
-from confman_tui.cluster.tls import MACHINE_CAS, TlsOptions
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S, WatchPace, WatchUse
+from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.cluster.writes.gaps import Drained
 from confman_tui.cluster.writes.ledger import WriteBook, WriteLedger
 from confman_tui.core.clock import Clock, now
@@ -38,8 +38,7 @@ from confman_tui.session.events import (
     WindowClosed,
     WritesAcknowledged,
 )
-from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
-from confman_tui.systems.interface import Access
+from confman_tui.systems import SYSTEMS
 
 DRAIN_S = 0.2
 """Seconds between two drains of the stream of writes while the watch is alert or there is no run."""
@@ -72,6 +71,8 @@ class ChangeListener(Protocol):
 class Monitor:
     """Polls the nodes and probes writes from `start` to `stop`."""
 
+    listener: ChangeListener
+    """Set before `start`."""
     booking = False
     """Whether the probe's writes have their own keys and are recorded."""
     open_window: WriteWindow | None = None
@@ -98,61 +99,39 @@ class Monitor:
 
     def __init__(
         self,
-        nodes: Sequence[str],
-        api_key: str,
+        options: ObserverOptions,
         emit: Sink,
-        listener: ChangeListener,
-        *,
-        pace: WatchPace,
-        probe_timeout_s: float = PROBE_TIMEOUT_S,
+        on_view: Callable[[ClusterView], None],
         clock: Clock = now,
-        tls: TlsOptions = MACHINE_CAS,
-        registers: RegisterPace = DEFAULT_PACE,
-        metrics: bool = True,
-        access: Access = CONFMANS_ACCESS,
     ) -> None:
         """
         Args:
-            nodes: base URLs of the nodes.
-            api_key: for the probe's writes.
+            options: which nodes are watched, and how.
             emit: takes the events.
-            listener: gets each view, change and draining of the stream of writes.
-            pace: how closely to watch.
-            probe_timeout_s: deadline of one of the probe's writes, in seconds.
+            on_view: gets the view after each poll, before anybody else.
             clock: the clock for all times.
-            tls: which certificates of nodes are accepted.
-            registers: how often registers are written and read, if they are.
-            metrics: whether the nodes are asked for their metrics.
-            access: what the nodes are, and who asks them.
         """
-        self.nodes = tuple(nodes)
+        self.nodes = options.nodes
         self.names = short_names(self.nodes)
-        self.facts = SYSTEMS[access.system].facts
+        self.facts = SYSTEMS[options.access.system].facts
         self.windows = []
-        self._emit, self._listener = emit, listener
+        self._emit, self._on_view = emit, on_view
         self._clock = clock
         self.machine = ViewMachine(self.nodes)
         write_times = SharedWriteTimes()
         self.book = WriteBook(write_times, self._on_load_trouble)
-        self.pace = pace
+        self.pace = options.pace
         self.metrics = MetricsHistory()
-        self._observer = Observer(
-            self.nodes,
-            api_key,
+        self.observer = Observer(
+            options,
             self.book,
             write_times,
             self._on_poll,
-            pace=pace,
-            probe_timeout_s=probe_timeout_s,
             on_trouble=self._on_observer_trouble,
             on_mode=self._on_mode,
             clock=clock,
-            tls=tls,
-            registers=registers,
             on_register=self._on_register,
             on_return=lambda operation: self.on_return(operation),
-            metrics=metrics,
-            access=access,
             on_scrape=self._on_scrape,
         )
         self.on_register = self.on_return = lambda operation: None
@@ -164,49 +143,17 @@ class Monitor:
     # -- life
 
     async def start(self) -> None:
-        """Begin to poll. The probe begins with `start_probe`, when writing is allowed to.
+        """Begin to poll. The probe begins with `Observer.start_probe`, when writing is allowed to.
 
         Raises:
             ClusterError: the process that polls can't be started.
         """
         self._loop = asyncio.get_running_loop()
-        await self._observer.start()
+        await self.observer.start()
         self._tasks = [
             asyncio.create_task(self._drain_forever(), name="drain"),
             asyncio.create_task(self._measure_lag(), name="lag"),
         ]
-
-    def start_probe(self) -> None:
-        """Start to fill gaps between writes."""
-        self._observer.start_probe()
-
-    def is_spent_probe_key(self, key: str) -> bool:
-        """Whether this program's probe wrote this key once and will not write it again."""
-        return self._observer.is_spent_key(key)
-
-    async def stop_probe(self, within_s: float | None = None) -> None:
-        """Stop the probe, and wait for its writes in flight until their deadline or for ``within_s`` seconds."""
-        await self._observer.stop_probe(within_s)
-
-    def start_registers(self, run_id: str) -> None:
-        """Start to write and read registers; ``run_id`` must be new."""
-        self._observer.start_registers(run_id)
-
-    def drop_registers(self) -> None:
-        """The same as `stop_registers`, without waiting."""
-        self._observer.drop_registers()
-
-    async def stop_registers(self) -> None:
-        """Stop writing and reading them; `on_register` has got all finished operations when this returns."""
-        await self._observer.stop_registers()
-
-    def watch_return(self, node: str) -> None:
-        """That node was given back just now: watch closely, and read from it what is written, until `end_return`."""
-        self._observer.watch_return(node)
-
-    def end_return(self, node: str) -> None:
-        """What became of it is known."""
-        self._observer.end_return(node)
 
     async def stop(self) -> None:
         """End everything and close the connections."""
@@ -214,17 +161,17 @@ class Monitor:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
         self._tasks = []
-        await self._observer.stop()
+        await self.observer.stop()
 
     # -- how closely it watches
 
     async def watch_closely(self, reason: str) -> None:
         """Make the watch alert before a fault; returns once it has polled each node while alert, or after 0.3 s."""
-        before = self._observer.polls
-        self._observer.sign(reason)
+        before = self.observer.polls
+        self.observer.sign(reason)
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(ALERT_WITHIN_S):
-                while not (self._observer.alert and self._observer.polls >= before + len(self.nodes)):
+                while not (self.observer.alert and self.observer.polls >= before + len(self.nodes)):
                     self._changed.clear()
                     await self._changed.wait()
 
@@ -233,7 +180,7 @@ class Monitor:
         loop = self._loop
         if loop is not None:
             with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(self._observer.sign, reason)
+                loop.call_soon_threadsafe(self.observer.sign, reason)
 
     def _on_observer_trouble(self, text: str) -> None:
         self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
@@ -249,7 +196,7 @@ class Monitor:
 
     def watch_use(self) -> WatchUse:
         """The watch's intervals, and the load that it has put on the cluster so far."""
-        observer = self._observer
+        observer = self.observer
         return WatchUse(self.pace, observer.polls, observer.probe_writes, observer.alert_seconds(), observer.scrapes)
 
     # -- what is known
@@ -293,7 +240,7 @@ class Monitor:
     @property
     def alert(self) -> bool:
         """Whether the nodes are polled often, because something was wrong."""
-        return self._observer.alert
+        return self.observer.alert
 
     async def wait_until_calm(self, deadline_s: float, stopped: Callable[[], bool]) -> None:
         """Wait until the watch is calm, at most until the deadline or a stop."""
@@ -311,15 +258,11 @@ class Monitor:
             if node.state is NodeState.NOT_CONFMAN:
                 raise NotConfmanError(f"{node.node} is not a {self.facts.title} node: it {node.detail}")
 
-    def scrape_all(self) -> None:
-        """Have each node asked for its metrics now: a run begins, or has ended."""
-        self._observer.scrape_all()
-
     def start_booking(self) -> None:
         """Start to record writes, the probe's included, because a run begins whose writes will be verified."""
         self.windows = []
         self._book(True)
-        self.scrape_all()
+        self.observer.scrape_all()
 
     def stop_booking(self) -> WriteLedger:
         """End the recording, and return the writes since `start_booking`. The probe continues, but overwrites a single
@@ -328,7 +271,7 @@ class Monitor:
 
     def _book(self, booking: bool) -> WriteLedger:
         self.booking = booking
-        self._observer.book(booking)
+        self.observer.book(booking)
         return self.book.hand_over_ledger()
 
     # -- what comes in
@@ -351,11 +294,12 @@ class Monitor:
         self.book.stream.evidence.polled(poll.sent, poll.answered, poll.node, poll.role == "leader")
         view = self.view
         # The engine's targets come first: writers must move before the change is shown.
-        self._listener.on_view(view)
+        self._on_view(view)
+        self.listener.on_view(view)
         for fact in facts:
             self._emit(FactObserved(fact))
-            self._listener.on_fact(fact)
-        self._listener.on_poll(poll)
+            self.listener.on_fact(fact)
+        self.listener.on_poll(poll)
         if self.machine.changed or view.at - self._view_emitted_at >= GAUGE_S:
             self._view_emitted_at = view.at
             self._emit(ClusterChanged(view, self.loop_lag_s, news=self.machine.changed))
@@ -371,11 +315,11 @@ class Monitor:
         for window in drained.closed:
             self.windows.append(window)
             self._emit(WindowClosed(window))
-        self._listener.on_writes(drained)
+        self.listener.on_writes(drained)
 
     def _is_calm_run(self) -> bool:
         """Whether a run is in progress without any trouble."""
-        return self.booking and not self._observer.alert and self.open_window is None
+        return self.booking and not self.observer.alert and self.open_window is None
 
     async def _drain_forever(self) -> None:
         while True:

@@ -18,11 +18,11 @@ from confman_tui.cluster.faults.control import DemoControl
 from confman_tui.cluster.faults.injector import FaultInjector
 from confman_tui.cluster.faults.users_nodes import UsersNodes
 from confman_tui.cluster.leader_requests import LeaderRequests, StoppedError
-from confman_tui.cluster.states import ClusterView, Fact, Poll
+from confman_tui.cluster.observer.messages import ObserverOptions
+from confman_tui.cluster.states import ClusterView
 from confman_tui.cluster.stopping import unless_stopped
 from confman_tui.cluster.tls import TlsOptions, context_for, needs_tls
 from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S, WatchPace
-from confman_tui.cluster.writes.gaps import Drained
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, UsageError
@@ -35,7 +35,6 @@ from confman_tui.session.existing_data import ExistingData
 from confman_tui.session.finding import ClusterFound
 from confman_tui.session.incidents import IncidentTracker
 from confman_tui.session.read_check import ReadCheck, pace_of
-from confman_tui.session.write_check import WriteCheck
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_kinds import HURTING, FaultKind
 from confman_tui.settings.fault_means import FaultMeans
@@ -97,7 +96,7 @@ async def _start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -
 
 
 class Connection:
-    """Belongs to one event loop. Implements `confman_tui.session.cluster_monitor.ChangeListener`."""
+    """Belongs to one event loop."""
 
     def __init__(
         self,
@@ -142,25 +141,21 @@ class Connection:
         asking = partial(ConfmanClient, self.secret, nodes=nodes, tls=context_for(nodes, options), access=access)
         self.client = asking(timeout_s=max(ASK_TIMEOUT_S, timeout_s))
         self._data_client = asking(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
-        pace = WatchPace(settings.poll_s, settings.poll_alert_s, settings.probe_s)
-        self.monitor = Monitor(
+        watching = ObserverOptions(
             nodes,
             self.secret,
-            emit,
-            self,
-            pace=pace,
+            WatchPace(settings.poll_s, settings.poll_alert_s, settings.probe_s),
             probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MOST_PROBE_TIMEOUT_S),
-            clock=clock,
             tls=options,
             registers=pace_of(settings),
             metrics=not settings.no_metrics,
             access=found.access,
         )
+        self.monitor = Monitor(watching, emit, self.on_view, clock)
         for client in (self.client, self._data_client):
             client.know_others(self.monitor.machine.names.others)
         self.watch = GeneratorWatch(self._cpu_meter(), self.monitor.take_loop_lag, emit, clock=clock)
         self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock)
-        self.write_check = WriteCheck(settings, self.monitor, self.client, self.incidents, emit, clock)
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
         self.dataset = (ExistingData if settings.read_only else Dataset)(
             settings, self._data_client, self.monitor, emit, stop, clock, ending
@@ -221,19 +216,6 @@ class Connection:
                 notice = NoticeGiven(Level.ERROR, ended.sentence, self._clock(), node=ended.node, word=ended.word)
                 self._emit(notice)
         self._engine.set_targets(view.leader, view.ready, self._nodes_in_turn, self.monitor.machine.names.others)
-        self.incidents.on_view(view)
-
-    def on_fact(self, fact: Fact) -> None:
-        """The cluster changed."""
-        self.incidents.on_fact(fact)
-
-    def on_poll(self, poll: Poll) -> None:
-        """A poll ended, and all its changes were reported."""
-        self.incidents.on_poll(poll)
-
-    def on_writes(self, drained: Drained) -> None:
-        """The stream of writes was drained."""
-        self.incidents.on_writes(drained)
 
     # -- life
 
@@ -357,7 +339,7 @@ class Connection:
 
     async def leave(self) -> None:
         """End everything that belongs to it: polls, connections, pauses of nodes, the demo cluster's processes."""
-        self.incidents.resume_all()
+        self.incidents.injector.resume_all()
         if self._users_nodes is not None:
             # while the nodes are still polled, which shows what a command did
             for left in await asyncio.to_thread(self._users_nodes.close):
@@ -373,7 +355,7 @@ class Connection:
     def abandon(self) -> None:
         """Resume paused nodes and end the demo cluster at once, without waiting for anything else. Any thread."""
         with contextlib.suppress(Exception):
-            self.incidents.resume_all()
+            self.incidents.injector.resume_all()
         with contextlib.suppress(Exception):
             if self.demo is not None:
                 self.demo.stop(0.5)

@@ -261,7 +261,7 @@ class Dataset:
     async def remove_spent_probe_keys(self) -> None:
         # Only these, because programs on other tiers share the namespace, and the probe still writes there.
         await removal.remove_keys(
-            self._client, self._leader, PROBE_NAMESPACE, self._monitor.is_spent_probe_key, self._stop
+            self._client, self._leader, PROBE_NAMESPACE, self._monitor.observer.is_spent_key, self._stop
         )
 
     async def change_tier(self, name: str) -> None:

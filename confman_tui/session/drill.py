@@ -30,16 +30,9 @@ from confman_tui.session.drill_rules import DrillPlan, nodes_down
 from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
 from confman_tui.session.existing_data import refuse_writes
 from confman_tui.session.run_recorder import ScenarioRun
-from confman_tui.session.runs import (
-    allow_connections,
-    announce,
-    new_run,
-    plan_for,
-    settings_here,
-    under_way,
-    verify_run,
-)
+from confman_tui.session.runs import allow_connections, announce, new_run, plan_for, settings_here, under_way
 from confman_tui.session.session import Session
+from confman_tui.session.write_check import verify_run
 from confman_tui.settings.fault_means import UNDOING
 from confman_tui.settings.scenarios import DRILL_NAME, by_name
 
@@ -122,7 +115,7 @@ async def _look_ahead(session: Session, kind: FaultKind) -> None:
     if leader is None:
         return
     try:
-        fault = await asyncio.to_thread(incidents.preview_fault, kind, leader)
+        fault = await asyncio.to_thread(incidents.injector.preview, kind, leader)
     except FaultRefusedError as error:
         raise UsageError(str(error)) from None
     if len(nodes) - 1 < len(nodes) // 2 + 1:
@@ -214,7 +207,7 @@ class LoadedCluster:
 
     async def revive(self) -> tuple[Fault, ...]:
         """Bring back every node with a fault."""
-        return self._incidents.revive(by=DRILL_NAME) if self._incidents.hurt() else ()
+        return self._incidents.revive(by=DRILL_NAME) if self._incidents.injector.standing() else ()
 
     def return_of(self, ended: Fault) -> NodeReturn | None:
         """What followed when that ended a fault."""
@@ -228,7 +221,7 @@ class LoadedCluster:
         """Stop the load, read the writes back, write the load's files."""
         session, run = self._session, self._run
         await self.end_load()
-        self._monitor.scrape_all()
+        self._monitor.observer.scrape_all()
         read_check = session.cluster.read_check
         await read_check.stop()
         self._monitor.drain()

@@ -224,7 +224,7 @@ class _RunHost:
 
     def standing(self) -> tuple[Fault, ...]:
         """The faults that were not undone yet."""
-        return self._incidents.standing()
+        return self._incidents.injector.standing()
 
     def name(self, node: str) -> str:
         """The node's short name."""

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from confman_tui.cluster.election_meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.faults.control import FaultRefusedError
-from confman_tui.cluster.faults.injector import FaultInjector, FaultPlan
+from confman_tui.cluster.faults.injector import FaultInjector
 from confman_tui.cluster.node_return import NodeReturn
 from confman_tui.cluster.reads.availability import ReadAvailability
 from confman_tui.cluster.reads.register import Operation, RegisterRead
@@ -35,7 +35,7 @@ from confman_tui.settings.fault_kinds import HURTING
 
 
 class IncidentTracker:
-    """Used on the session's loop, except for `preview_fault`, which any thread may call."""
+    """Used on the session's loop, except for its ``injector``, which any thread may ask."""
 
     def __init__(
         self,
@@ -52,7 +52,7 @@ class IncidentTracker:
             clock: the clock for all times.
         """
         self._monitor = monitor
-        self._injector = injector
+        self.injector = injector
         self._emit = emit
         self._clock = clock
         self.availability: ReadAvailability | None = None
@@ -64,7 +64,7 @@ class IncidentTracker:
         """All measured on this cluster, with their latest figures."""
         self.faults: list[Fault] = []
         self._returns = ReturnMeter(monitor.book.stream)
-        monitor.on_return = self._on_register
+        monitor.listener, monitor.on_return = self, self._on_register
         self.commands = CommandWatch(monitor, emit, clock)
         """Follows the commands of faults."""
         self.returns: list[NodeReturn] = []
@@ -120,10 +120,6 @@ class IncidentTracker:
         """The election in progress, as far as it is known."""
         return self._meter.unfinished()
 
-    def hurt(self) -> bool:
-        """Whether a node is down, paused or isolated by this program."""
-        return bool(self._injector.standing())
-
     def _report(self, elections: Sequence[Election], *, explained: bool = False, freed: bool = False) -> None:
         for measured in elections:
             known = explained or freed
@@ -139,17 +135,13 @@ class IncidentTracker:
         return held or self._returns.so_far(ended)
 
     def _report_return(self, returned: NodeReturn) -> None:
-        self._monitor.end_return(returned.node)
+        self._monitor.observer.end_return(returned.node)
         key = (returned.node, returned.at)
         self.returns = [held for held in self.returns if (held.node, held.at) != key]
         self.returns.append(returned)
         self._emit(ReturnMeasured(returned))
 
     # -- faults
-
-    def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
-        """The effect of a fault; raises FaultRefusedError if it is not possible."""
-        return self._injector.preview(kind, node)
 
     async def cause_fault(self, kind: FaultKind, node: str, *, by: str) -> Fault:
         """Make the watch alert, then cause and report a fault; raises FaultRefusedError if it is not possible."""
@@ -167,7 +159,7 @@ class IncidentTracker:
         """
         await asyncio.gather(
             self._monitor.watch_closely(f"{kind} of {target}, by {by}"),
-            asyncio.to_thread(self._injector.prepare, nodes),
+            asyncio.to_thread(self.injector.prepare, nodes),
         )
 
     def cause_now(self, kind: FaultKind, node: str, *, by: str, amount: float | None = None) -> Fault:
@@ -179,13 +171,9 @@ class IncidentTracker:
             by: who asked for it.
             amount: see `Fault.amount`.
         """
-        fault = self._injector.cause(kind, node, by, amount)
+        fault = self.injector.cause(kind, node, by, amount)
         self._record(fault)
         return fault
-
-    def standing(self) -> tuple[Fault, ...]:
-        """The faults that were not undone yet."""
-        return self._injector.standing()
 
     def revive(self, *, by: str) -> tuple[Fault, ...]:
         """Bring back every node that this program paused, isolated or killed.
@@ -193,7 +181,7 @@ class IncidentTracker:
         Raises:
             FaultRefusedError: there is none, or one could not be brought back (all others were).
         """
-        done, failed = self._injector.revive(by)
+        done, failed = self.injector.revive(by)
         for fault in done:
             self._record(fault)
         if failed:
@@ -208,9 +196,5 @@ class IncidentTracker:
         self._meter.fault(fault)
         self._returns.fault(fault)
         if fault.kind not in HURTING:
-            self._monitor.watch_return(fault.node)
+            self._monitor.observer.watch_return(fault.node)
         self._emit(FaultCaused(fault))
-
-    def resume_all(self) -> None:
-        """Resume every paused node; always called at the end. Any thread."""
-        self._injector.resume_all()

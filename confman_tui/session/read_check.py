@@ -94,19 +94,19 @@ class ReadCheck:
         self._on = self.wanted(scenario)
         if self._on:
             self._monitor.on_register = self._take
-            self._monitor.start_registers(secrets.token_hex(4))
+            self._monitor.observer.start_registers(secrets.token_hex(4))
 
     async def stop(self) -> None:
         """Stop writing and reading registers after the run's load has ended."""
         if self._on:
-            await self._monitor.stop_registers()
+            await self._monitor.observer.stop_registers()
             self._emit_now()
 
     def drop(self) -> None:
         """Drop the operations of a run that was aborted; does nothing after `end`."""
         if self._on:
             self._on = False
-            self._monitor.drop_registers()
+            self._monitor.observer.drop_registers()
 
     async def end(self, scenario: str) -> ReadsVerdict | None:
         """Judge the reads since `begin`; None if reads were not checked."""

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from array import array
 from bisect import bisect_right
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
 
 from confman_tui.cluster.elections import FaultKind
@@ -21,7 +21,6 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.session.event_codec import EventLineError
 from confman_tui.session.event_reader import EventLine, EventsReader
 from confman_tui.session.events import Event, Level, NoticeGiven, Sink
-from confman_tui.settings.volume import Volume
 
 SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)
 """Seconds of the recording per second."""
@@ -174,72 +173,21 @@ class ReplaySession:
         self._given = self.recording.count_until(self.clock())
         return self._given
 
-    def _refuse(self) -> None:
+    def _refuse(self, *_: object, **__: object) -> None:
         if self._sink is not None:
             self._sink(NoticeGiven(Level.WARNING, REFUSED, self.clock()))
 
     # -- commands of the screen
 
+    run_scenarios = stop = choose_tier = override = change_rate = vary = sweep = put_back = _refuse
+    seed_after_all = remove_leftovers = retry = start_demo = cause_fault = revive = drill = _refuse
+
     def start(self, sink: Sink) -> None:
         """Only notices go to ``sink``; the app takes events by `due`."""
         self._sink = sink
 
-    def run_scenarios(self, names: Sequence[str]) -> None:
-        """Refused."""
-        self._refuse()
-
-    def stop(self) -> None:
-        """Refused."""
-        self._refuse()
-
-    def choose_tier(self, tier: str) -> None:
-        """Refused."""
-        self._refuse()
-
-    def override(
-        self,
-        users: int | None,
-        duration_s: float | None,
-        payload_bytes: int | None = None,
-        rate: float | None = None,
-    ) -> None:
-        """Refused."""
-        self._refuse()
-
-    def change_rate(self, factor: float) -> None:
-        """Refused."""
-        self._refuse()
-
-    def vary(self, user_steps: tuple[int, ...], payload_steps: tuple[int, ...], warmup_s: float, repeat: int) -> None:
-        """Refused."""
-        self._refuse()
-
-    def sweep(self, sizes: tuple[int, ...]) -> None:
-        """Refused."""
-        self._refuse()
-
-    def put_back(self) -> None:
-        """Refused."""
-        self._refuse()
-
     def note_screen_lag(self, seconds: float) -> None:
         """Ignored: nothing is measured."""
-
-    def seed_after_all(self, volume: Volume) -> None:
-        """Refused."""
-        self._refuse()
-
-    def remove_leftovers(self) -> None:
-        """Refused."""
-        self._refuse()
-
-    def retry(self) -> None:
-        """Refused."""
-        self._refuse()
-
-    def start_demo(self) -> None:
-        """Refused."""
-        self._refuse()
 
     def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
         """Refused.
@@ -248,18 +196,6 @@ class ReplaySession:
             FaultRefusedError: always.
         """
         raise FaultRefusedError(REFUSED)
-
-    def cause_fault(self, kind: FaultKind, node: str) -> None:
-        """Refused."""
-        self._refuse()
-
-    def revive(self) -> None:
-        """Refused."""
-        self._refuse()
-
-    def drill(self, kind: FaultKind, rounds: int) -> None:
-        """Refused."""
-        self._refuse()
 
     def quit(self) -> None:
         """Nothing runs."""

@@ -14,7 +14,6 @@ from confman_tui.cluster.bounds import time_for
 from confman_tui.cluster.space import Space
 from confman_tui.cluster.tls import TlsOptions
 from confman_tui.cluster.write_verdict import Verification
-from confman_tui.cluster.writes.ledger import WriteLedger
 from confman_tui.load.open_files import allow
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import senders_for
@@ -22,11 +21,12 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.previous_run import KeptRun
 from confman_tui.results.statistics.repeats import combined
 from confman_tui.results.thresholds.asked import asked_of, for_run
-from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted, VerificationEnded
+from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
 from confman_tui.session.fault_conductor import faults_conducted
 from confman_tui.session.fault_plan import faults_of_run, schedule_words
 from confman_tui.session.run_recorder import STOPS_WITHIN_S, ScenarioRun
 from confman_tui.session.session import Session
+from confman_tui.session.write_check import verify_run
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule
 from confman_tui.settings.payload_kinds import PayloadKind
@@ -265,7 +265,7 @@ async def _result_of(session: Session, run: ScenarioRun) -> ScenarioResult:
     """Make the result after the load has ended: wait for the last writes, and verify all."""
     cluster = session.cluster
     cluster.incidents.load_changed()
-    cluster.monitor.scrape_all()
+    cluster.monitor.observer.scrape_all()
     await asyncio.sleep(AFTERMATH_S)
     await cluster.read_check.stop()
     cluster.monitor.drain()
@@ -281,20 +281,3 @@ async def _result_of(session: Session, run: ScenarioRun) -> ScenarioResult:
         reads_verdict=reads_verdict,
         interrupted=session.interrupted,
     )
-
-
-async def verify_run(session: Session, run: ScenarioRun, ledger: WriteLedger) -> Verification:
-    """Read the run's acknowledged writes back, and keep the refused ones to read them once more later."""
-    phantoms = set[str]()
-    verification = await session.cluster.write_check.verify(
-        ledger,
-        session.stop_verifying,
-        entries_before=run.entries_before,
-        payload_bytes=run.plan.payload_bytes,
-        run_began=run.outcome.started if run.outcome is not None else 0.0,
-        phantoms=phantoms,
-    )
-    if verification.asked and session.late is not None:
-        await session.late.keep(run, ledger, phantoms)
-    session.emit(VerificationEnded(run.name, verification))
-    return verification

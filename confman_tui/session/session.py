@@ -228,7 +228,7 @@ class Session:
             self._stopped_before_open()
             return
         if not self.settings.read_only:
-            cluster.monitor.start_probe()
+            cluster.monitor.observer.start_probe()
         with contextlib.suppress(StoppedError):
             await unless_stopped(cluster.dataset.announce_leftovers(), self.stop_asked)
         if not self.stopping():
@@ -378,12 +378,14 @@ class Session:
         self.stop_asked.set()
         try:
             if self.connection is not None:
-                self.connection.incidents.resume_all()
+                self.connection.incidents.injector.resume_all()
                 with contextlib.suppress(StoppedError):
                     await unless_stopped(self.read_late(), self.ending if asked else self._patience.hurried)
                 with contextlib.suppress(StoppedError):
                     await unless_stopped(
-                        self.connection.monitor.stop_probe(PROBE_ENDS_S if asked else None), self._patience.hurried, 0.0
+                        self.connection.monitor.observer.stop_probe(PROBE_ENDS_S if asked else None),
+                        self._patience.hurried,
+                        0.0,
                     )
                 await self._clean_up(self.connection, within_s, asked=asked)
         finally:

@@ -186,19 +186,15 @@ class SessionThread:
         rate: float | None = None,
     ) -> None:
         """See `SessionCommands.override`."""
-
-        def change(session: Session) -> None:
-            changes.override(session, users, duration_s, payload_bytes, rate)
-
-        self._post(Activities.do_at_once, change)
+        self._post(
+            Activities.do_at_once, lambda session: changes.override(session, users, duration_s, payload_bytes, rate)
+        )
 
     def vary(self, user_steps: tuple[int, ...], payload_steps: tuple[int, ...], warmup_s: float, repeat: int) -> None:
         """See `SessionCommands.vary`."""
-
-        def change(session: Session) -> None:
-            changes.vary(session, user_steps, payload_steps, warmup_s, repeat)
-
-        self._post(Activities.do_at_once, change)
+        self._post(
+            Activities.do_at_once, lambda session: changes.vary(session, user_steps, payload_steps, warmup_s, repeat)
+        )
 
     def change_rate(self, factor: float) -> None:
         """See `SessionCommands.change_rate`."""
@@ -229,7 +225,7 @@ class SessionThread:
         cluster = self._connection
         if cluster is None:
             raise FaultRefusedError("no cluster is open yet")
-        return cluster.incidents.preview_fault(kind, node)
+        return cluster.incidents.injector.preview(kind, node)
 
     def leave_behind(self) -> str:
         """See `SessionCommands.leave_behind`."""

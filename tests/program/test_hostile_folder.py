@@ -10,6 +10,7 @@ import pytest
 
 from confman_tui.cluster.faults.guard import Guard, Task
 from confman_tui.cluster.observer.client import Observer
+from confman_tui.cluster.observer.messages import ObserverOptions
 from confman_tui.cluster.observer.shared_times import SharedWriteTimes
 from confman_tui.cluster.states import Poll
 from confman_tui.cluster.watch_mode import WatchPace
@@ -52,7 +53,11 @@ async def test_the_observer(taken: Path) -> None:
     times = SharedWriteTimes()
     polls: list[Poll] = []
     observer = Observer(
-        ("http://127.0.0.1:1",), ADMIN, WriteBook(times), times, polls.append, pace=WatchPace(), on_trouble=print
+        ObserverOptions(("http://127.0.0.1:1",), ADMIN, WatchPace()),
+        WriteBook(times),
+        times,
+        polls.append,
+        on_trouble=print,
     )
     try:
         await observer.start()

@@ -47,6 +47,9 @@ async def test_an_election_is_told_and_only_polls_are_sent(tmp_path):
     assert json.loads((kept / "run.json").read_text())["figures"]["elections"] == 1
     events = [event for _, event in EventsReader(kept / "events.ndjson.gz")]
     assert [one.election.new_leader for one in events if isinstance(one, ElectionMeasured)][-1] == second.url
+    report = run(["report", "latest", "--format", "markdown"], tmp_path).stdout
+    assert "failed (threshold broken): 1 election since" in report
+    assert f"| {second.url.removeprefix('http://')} | 3 → 4 |" in report
 
 
 async def test_it_ends_by_itself_with_the_verdict_on_its_thresholds(tmp_path):

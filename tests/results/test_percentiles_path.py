@@ -18,8 +18,8 @@ from confman_tui.load.workers import messages
 from confman_tui.load.workers.merge import SecondsMerger
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.formatting import milliseconds
+from confman_tui.results.graphs.of_latency import Latencies, histogram_graph
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.tui.charts.histogram import percentiles_of
 from tests.support import result_samples
 
 PERCENTS: dict[str, int | str] = {
@@ -78,6 +78,7 @@ def test_every_percentile_is_that_of_a_sort(values: list[int]) -> None:
     assert document["max_us"] == max(values)
     row = next(line.split() for line in results_table([result]).splitlines() if line.startswith("read-10u"))
     assert row[4:8] == [milliseconds(document[name]) for name in ("p50_us", "p95_us", "p99_us", "max_us")]
-    for name, value in percentiles_of(outcome.histogram):
+    for mark in histogram_graph([Latencies.read(outcome.histogram)]).marks:
+        name, value = mark.text, round(mark.x * 1000)
         exact = by_sort(values, name.removeprefix("p"))
         assert exact <= value <= exact * 1.001, name

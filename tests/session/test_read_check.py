@@ -35,6 +35,10 @@ class Registers:
         self.view = ClusterView(1.0, (NodeView(A, NodeState.LEADER), NodeView(B, NodeState.NOT_READY)), A, 1)
         self.on_register: Callable[[Operation], None] = lambda operation: None
 
+    @property
+    def observer(self):
+        return self
+
     def start_registers(self, run_id: str) -> None:
         self.run_ids.append(run_id)
 

@@ -136,7 +136,7 @@ async def test_while_something_runs(phase: str, cluster: StallingCluster, tmp_pa
     stalls, work = RUNNING[phase]
     session, recorded = session_on(cluster, tmp_path)
     await session.open()
-    await session.cluster.monitor.stop_probe()
+    await session.cluster.monitor.observer.stop_probe()
     cluster.stall(stalls, drips=True)
     await interrupted_in(session, work(session), lambda: cluster.stalled)
     if phase == "requests in flight":

@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 from textual.widgets import Input, Static
 
-from confman_tui.results.model import Series, SeriesKind, SeriesPoint
+from confman_tui.results.graphs.of_series import value_label
+from confman_tui.results.model import SeriesKind
 from confman_tui.session.events import (
     ConfirmationNeeded,
     Phase,
@@ -21,7 +22,6 @@ from confman_tui.session.events import (
     SweepRefused,
 )
 from confman_tui.settings.volume import Volume
-from confman_tui.tui.charts.curves import cost_curve, latency_curve, throughput_curve, value_label
 from confman_tui.tui.screens.asks import SweepDialog
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.overrides import OverridesDialog
@@ -180,7 +180,7 @@ async def test_the_graphs_open_at_the_end_and_again_with_g(tmp_path: Path) -> No
         assert "knee 10" in text, "on the graph"
         await board.press("escape")
         assert board.at_home()
-        assert "series over: knee at 10 users" in board.text().replace("\n", " ") or "series over" in board.text()
+        assert "series passed: knee" in board.text()
         await board.press("g")
         assert isinstance(board.app.screen, SeriesDialog)
 
@@ -192,7 +192,7 @@ async def test_the_graphs_follow_a_series_that_goes_on(tmp_path: Path) -> None:
         await board.press("g")
         assert "1 of 4 steps are over" in board.text()
         await board.emit(SeriesStepEnded(replace(series, points=series.points[:3])))
-        board.app.screen._show()  # type: ignore[attr-defined]
+        board.app.screen.show()
         await board.pilot.pause()
         assert "3 of 4 steps are over" in board.text()
 
@@ -251,38 +251,6 @@ async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path:
         assert "50.0     88.0" in text
         assert "5 runs: median, 95 % confidence" in text
         assert "100.0  96.1 … 103.9" in text
-
-
-def test_the_axis_of_sizes_is_logarithmic_and_that_of_users_is_not() -> None:
-    points = tuple(
-        SeriesPoint(size, (result_samples.run(rate),)) for size, rate in ((10, 400), (1000, 390), (100_000, 100))
-    )
-    payloads = Series(SeriesKind.PAYLOAD, ("read-10u",), "small", 5.0, (10, 1000, 100_000), points)
-    spec, legend = throughput_curve(payloads, 60, 14)
-    assert spec is not None
-    assert legend == (("●", "req/s", "ok"),)
-    first, middle, last = (x for x, _ in spec.x_ticks)
-    assert middle - first == pytest.approx(last - middle)
-    users, _ = latency_curve(result_samples.user_series({1: 10, 51: 20, 101: 30}), 60, 14)
-    assert users is not None
-    first, middle, last = (x for x, _ in users.x_ticks)
-    assert middle - first == pytest.approx(last - middle)
-    assert users.log
-
-
-def test_labels_that_would_touch_are_left_out_but_the_last() -> None:
-    spec, _ = throughput_curve(result_samples.user_series(dict.fromkeys((1, 2, 3, 50, 1000), 10.0)), 40, 12)
-    assert spec is not None
-    labels = [label for _, label in spec.x_ticks]
-    assert labels[-1] == "1k"
-    assert len(labels) < 5
-
-
-def test_nothing_measured_is_no_graph() -> None:
-    empty = result_samples.user_series({})
-    assert throughput_curve(empty, 60, 12) == (None, ())
-    assert latency_curve(empty, 60, 12) == (None, ())
-    assert cost_curve(result_samples.sweep(()), "read-1u", 60, 12) == (None, ())
 
 
 @pytest.mark.parametrize(

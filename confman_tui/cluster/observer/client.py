@@ -7,6 +7,7 @@ import contextlib
 import secrets
 import time
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 
 from confman_tui.cluster.metrics.activity import NodeScrape
 from confman_tui.cluster.observer.messages import (
@@ -37,16 +38,12 @@ from confman_tui.cluster.observer.messages import (
 )
 from confman_tui.cluster.observer.probe import ProbeObserver, idle_key, key_prefix
 from confman_tui.cluster.observer.shared_times import SharedWriteTimes
-from confman_tui.cluster.reads.register import DEFAULT_PACE, RegisterPace, RegisterRead, RegisterWrite
+from confman_tui.cluster.reads.register import RegisterRead, RegisterWrite
 from confman_tui.cluster.states import Poll
-from confman_tui.cluster.tls import MACHINE_CAS, TlsOptions
-from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S, WatchPace
 from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
-from confman_tui.systems import CONFMANS_ACCESS
-from confman_tui.systems.interface import Access
 
 MODULE = "confman_tui.cluster.observer.process"
 UP_WITHIN_S = 20.0
@@ -68,7 +65,9 @@ class Observer:
     """Probe writes started so far."""
     scrapes = 0
     """How often a node was asked for its metrics so far."""
-    _alert = _probing = _booking = _closed = _began = False
+    alert = False
+    """Whether the watch is alert, as last reported."""
+    _probing = _booking = _closed = _began = False
     _alert_since = _alert_s = _booking_since = _spawned = 0.0
     _last_words = _registers_run = ""
     _process: ChildProcess | None = None
@@ -78,62 +77,42 @@ class Observer:
 
     def __init__(
         self,
-        nodes: Sequence[str],
-        api_key: str,
+        options: ObserverOptions,
         writes: ProbeObserver,
         write_times: SharedWriteTimes,
         on_poll: Callable[[Poll], None],
         *,
-        pace: WatchPace,
         on_trouble: Callable[[str], None],
         on_mode: Callable[[bool, float, str], None] = lambda alert, at, reason: None,
-        probe_timeout_s: float = PROBE_TIMEOUT_S,
         clock: Clock = now,
-        tls: TlsOptions = MACHINE_CAS,
-        registers: RegisterPace = DEFAULT_PACE,
         on_register: Callable[[RegisterWrite | RegisterRead], None] = lambda operation: None,
         on_return: Callable[[RegisterWrite | RegisterRead], None] = lambda operation: None,
-        metrics: bool = True,
-        access: Access = CONFMANS_ACCESS,
         on_scrape: Callable[[NodeScrape], None] = lambda scrape: None,
         command: Sequence[str] | None = None,
     ) -> None:
         """
         Args:
-            nodes: base URLs of the nodes.
-            api_key: for the probe's writes.
+            options: which nodes are watched, and how.
             writes: gets the probe's writes.
             write_times: when the load's writes started and were acknowledged, set by the program: the probe fills the
                 gaps.
             on_poll: called with each poll; must return at once.
-            pace: how closely to watch.
             on_trouble: called with a sentence when the process ended by itself.
             on_mode: called when the watch becomes alert (True) or calm, with the time and the first sign in words.
-            probe_timeout_s: deadline of one of the probe's writes, in seconds.
             clock: the program's clock; the process uses the same one.
-            tls: which certificates are accepted.
-            registers: how often registers are written and read, between `start_registers` and `stop_registers`.
             on_register: called with each operation on one of them that has ended.
             on_return: called with each operation that was done because a node returned (`watch_return`).
-            metrics: whether the nodes are asked for their metrics.
-            access: what the nodes are, and who asks them.
             on_scrape: called with each scrape: every 5 s, or every second while the watch is alert.
             command: stands for the process's command line (tests).
         """
-        self._nodes, self._api_key = tuple(nodes), api_key
+        self._options = options
         self._writes, self._write_times = writes, write_times
         self._on_poll = on_poll
-        self._pace = pace
-        self._probe_timeout_s = probe_timeout_s
         self._on_trouble, self._on_mode = on_trouble, on_mode
         self._clock = clock
-        self._tls = tls
-        self._registers = registers
         self._on_register = on_register
         self._on_return = on_return
         self._registers_stopped = asyncio.Event()
-        self._metrics = metrics
-        self._access = access
         self._on_scrape = on_scrape
         self._command = command
         self._run_ids: list[str] = []
@@ -171,19 +150,7 @@ class Observer:
         self._run_ids.append(run_id)
         write_times = self._write_times.descriptor
         offset = self._clock() - time.monotonic()
-        options = ObserverOptions(
-            self._nodes,
-            self._api_key,
-            self._pace,
-            run_id,
-            offset,
-            write_times,
-            self._probe_timeout_s,
-            self._tls,
-            self._registers,
-            self._metrics,
-            self._access,
-        )
+        options = replace(self._options, run_id=run_id, clock_offset=offset, write_times=write_times)
         try:
             process = start(MODULE, inherit=(write_times,), command=self._command)
         except OSError as error:
@@ -257,25 +224,20 @@ class Observer:
 
     # -- calm or alert
 
-    @property
-    def alert(self) -> bool:
-        """Whether the watch is alert, as last reported."""
-        return self._alert
-
     def sign(self, reason: str) -> None:
         """Make the watch alert, because something is or will be wrong."""
         self._send(BeAlert(reason))
 
     def alert_seconds(self) -> float:
         """For how long the watch has been alert so far, in seconds."""
-        return self._alert_s + (self._clock() - self._alert_since if self._alert else 0.0)
+        return self._alert_s + (self._clock() - self._alert_since if self.alert else 0.0)
 
     def _on_mode_changed(self, alert: bool, at: float, reason: str) -> None:
-        if alert and not self._alert:
+        if alert and not self.alert:
             self._alert_since = at
-        elif self._alert and not alert:
+        elif self.alert and not alert:
             self._alert_s += max(0.0, at - self._alert_since)
-        self._alert = alert
+        self.alert = alert
         self._on_mode(alert, at, reason)
 
     def scrape_all(self) -> None:
@@ -329,9 +291,8 @@ class Observer:
         """Stop writing and reading registers; every operation has been reported when this returns."""
         if not self._registers_run or self._pipe is None:
             return
-        self._registers_run = ""
         self._registers_stopped.clear()
-        self._send(StopRegisters())
+        self.drop_registers()
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(REGISTERS_STOP_WITHIN_S):
                 await self._registers_stopped.wait()

@@ -23,11 +23,11 @@ class ObserverOptions:
     nodes: tuple[str, ...]
     api_key: str = field(repr=False)
     pace: WatchPace
-    run_id: str
-    """Distinguishes this observer's probe keys from any other's."""
-    clock_offset: float
+    run_id: str = ""
+    """Set by `Observer`, as the next two. Distinguishes this observer's probe keys from any other's."""
+    clock_offset: float = 0.0
     """Seconds from the machine's monotonic clock to the program's clock."""
-    write_times: int
+    write_times: int = -1
     """Descriptor of the program's `SharedWriteTimes`, which the process inherits."""
     probe_timeout_s: float = PROBE_TIMEOUT_S
     """Deadline of one of the probe's writes, in seconds."""

@@ -10,7 +10,7 @@ from typing import Final
 
 import httpx
 
-from confman_tui.cluster.bounds import METRICS_BYTES, size_words
+from confman_tui.cluster.bounds import METRICS_BYTES
 from confman_tui.cluster.exchange import compression_of
 from confman_tui.cluster.http_failures import classify
 from confman_tui.cluster.light_transport import LightTransport
@@ -19,6 +19,7 @@ from confman_tui.cluster.metrics.exposition import ExpositionError, parse
 from confman_tui.cluster.metrics.totals import NodeTotals
 from confman_tui.cluster.tls import plain_context
 from confman_tui.core.clock import Clock
+from confman_tui.settings.values import size_words
 from confman_tui.systems.interface import Metrics
 
 CALM_S: Final = 5.0

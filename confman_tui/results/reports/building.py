@@ -37,6 +37,7 @@ def report_of(data: RunData) -> RunReport:
     started = result.outcome.started if result is not None else data.started
     happened = happened_table(_happened(data), story.origin) if story is not None else NO_TABLE
     said = ": ".join(filter(None, (opening(verdict), data.watched)))
+    said += f"; at the last spurious one, {why}" if (why := data.account.watched.evidence) else ""
     about = [
         "" if started is None else clock_time(started, "%Y-%m-%d %H:%M"),
         cluster_words(data),

@@ -115,12 +115,10 @@ class Watched:
         self.stamp = SharedWriteTimes()
         self.book = WriteBook(self.stamp)
         self.observer = Observer(
-            nodes,
-            ADMIN,
+            ObserverOptions(nodes, ADMIN, WatchPace(0.05, 0.05, probe_s)),
             self.book,
             self.stamp,
             self.polls.append,
-            pace=WatchPace(0.05, 0.05, probe_s),
             on_trouble=self.troubles.append,
             command=command,
         )
@@ -263,14 +261,14 @@ async def test_one_that_does_not_begin_is_reported_in_a_sentence(command: list[s
 PARENT = """
 import asyncio
 from confman_tui.cluster.writes.ledger import WriteBook
-from confman_tui.cluster.observer.client import Observer
+from confman_tui.cluster.observer.client import Observer, ObserverOptions
 from confman_tui.cluster.observer.shared_times import SharedWriteTimes
 from confman_tui.cluster.watch_mode import WatchPace
 
 async def main():
     stamp = SharedWriteTimes()
     pace = WatchPace(1, 1, 0)
-    observer = Observer(("http://127.0.0.1:1",), "key", WriteBook(), stamp, id, pace=pace, on_trouble=id)
+    observer = Observer(ObserverOptions(("http://127.0.0.1:1",), "key", pace), WriteBook(), stamp, id, on_trouble=id)
     await observer.start()
     print(observer.pid, flush=True)
     await asyncio.sleep(60)

@@ -10,6 +10,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from confman_tui.cluster.observer.client import Observer
+from confman_tui.cluster.observer.messages import ObserverOptions
 from confman_tui.cluster.observer.shared_times import SharedWriteTimes
 from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.cluster.writes.ledger import WriteBook
@@ -28,12 +29,10 @@ class Watched:
         self.times = SharedWriteTimes()
         self.modes: list[tuple[bool, str]] = []
         self.observer = Observer(
-            cluster.urls,
-            "key",
+            ObserverOptions(cluster.urls, "key", pace),
             WriteBook(self.times),
             self.times,
             lambda poll: None,
-            pace=pace,
             on_trouble=lambda text: None,
             on_mode=lambda alert, at, reason: self.modes.append((alert, reason)),
         )

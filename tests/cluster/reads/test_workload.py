@@ -13,6 +13,7 @@ import pytest
 
 from confman_tui.cluster.client import ConfmanClient
 from confman_tui.cluster.observer.client import Observer
+from confman_tui.cluster.observer.messages import ObserverOptions
 from confman_tui.cluster.observer.shared_times import SharedWriteTimes
 from confman_tui.cluster.reads.judgement import Promise, judge
 from confman_tui.cluster.reads.linearizability import linearizable
@@ -73,14 +74,16 @@ class Registers:
         self.reads: list[RegisterRead] = []
         times = SharedWriteTimes()
         self.observer = Observer(
-            nodes,
-            ADMIN,
+            ObserverOptions(
+                nodes,
+                ADMIN,
+                WatchPace(0.25, 0.25, 0.0),
+                registers=RegisterPace(registers=2, reads_per_s=25, writes_per_s=25),
+            ),
             WriteBook(times),
             times,
             lambda poll: None,
-            pace=WatchPace(0.25, 0.25, 0.0),
             on_trouble=lambda text: None,
-            registers=RegisterPace(registers=2, reads_per_s=25, writes_per_s=25),
             on_register=self._take,
         )
 

@@ -4,42 +4,31 @@ from __future__ import annotations
 
 import colorsys
 import math
-import re
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import combinations, pairwise
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 from rich.style import Style
 
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import NodeState
 from confman_tui.load.run_model import Cause, SecondSample
+from confman_tui.results.graphs.model import Axis
+from confman_tui.results.graphs.ticks import log_ceil, log_floor, log_ticks, milliseconds_label, nice_step, rate_label
 from confman_tui.session import events
 from confman_tui.tui.charts.axis import SPANS, TimeAxis, TimeWindow
 from confman_tui.tui.charts.drawing import draw, to_rows
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, bucket_seconds, time_ticks
 from confman_tui.tui.charts.grid import Grid
-from confman_tui.tui.charts.histogram import classes_spec, drill_spec, histogram_spec
 from confman_tui.tui.charts.lanes import Lanes, fit_label
 from confman_tui.tui.charts.palette import CAUSE_ROLES, LANE_GLYPHS, STATE_GLYPHS, role_colors, term_color
 from confman_tui.tui.charts.spark import sparkline
 from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.charts.strips import Picture, Row, changed_spans, row_of
-from confman_tui.tui.charts.ticks import (
-    LinearScale,
-    LogScale,
-    linear_ticks,
-    linear_top,
-    log_ceil,
-    log_floor,
-    log_ticks,
-    milliseconds_label,
-    nice_step,
-    rate_label,
-)
+from confman_tui.tui.charts.ticks import LinearScale, LogScale, linear_top
 from confman_tui.tui.history.history import History
 from tests.support.chart_history import NODES, SAMPLE, T0, Feed, view
 from tests.support.colour_vision import EYES, GROUNDS, contrast, distance
@@ -150,7 +139,7 @@ def test_steps_are_round(span: float, most: int) -> None:
 def test_a_linear_axis_holds_its_values(highest: float, most: int) -> None:
     top, step = linear_top(highest, most)
     assert top >= highest
-    ticks = linear_ticks(top, most)
+    ticks = [value for value, _ in Axis(0, top).ticks(most)]
     assert ticks[0] == 0
     assert ticks[-1] <= top
     assert len(ticks) <= most + 1 or step == 1
@@ -591,43 +580,6 @@ def test_without_samples_there_is_nothing_to_draw() -> None:
     axis = TimeWindow().axis(T0)
     assert ThroughputPlot().spec(axis, history, 60, 12) is None
     assert LatencyPlot().spec(axis, history, 60, 12) is None
-
-
-def test_the_histogram_shows_every_request() -> None:
-    from hdrh.histogram import HdrHistogram
-
-    histogram = HdrHistogram(1, 60_000_000, 3)
-    for value, times in ((900, 1), (20_000, 500), (90_000, 60), (300_000, 7), (1_700_000, 1)):
-        histogram.record_value(value, times)
-    encoded = histogram.encode().decode()
-    spec = histogram_spec(encoded, 80, 14)
-    lines = text_of(spec)
-    assert {len(line) for line in lines} == {80}
-    assert "ms" in lines[-1]
-    assert all(name in lines[0] for name in ("p50", "p95", "p99"))
-    columns = next(layer for layer in spec.layers if layer.role == "bar").runs[0][0] if spec else []
-    assert len(columns) // 4 >= 3, "the single slow request has a column of its own"
-    assert histogram_spec(HdrHistogram(1, 60_000_000, 3).encode().decode(), 80, 14) is None
-
-
-@settings(max_examples=30)
-@given(st.lists(st.tuples(st.integers(500, 90_000), st.integers(1, 400)), min_size=1, max_size=12))
-def test_the_names_of_percentiles_lie_on_no_other_name(classes: list[tuple[int, int]]) -> None:
-    """At the right edge a name stands before its line, where the one before it may have its own."""
-    top = text_of(classes_spec(sorted(dict(classes).items()), 62, 14))[0]
-    named = [word for word in re.split(r"[ │█▄]+", top) if word]
-    assert set(named) <= {"p50", "p95", "p99", "p99.9"}
-    assert "p99.9" in named
-
-
-def test_a_drill_round_is_a_small_graph_from_the_fault_on() -> None:
-    tenths = tuple((i / 10, 0 if 2 < i < 20 else 9) for i in range(-10, 60))
-    lines = text_of(drill_spec(tenths, ((2.0, "first write"),), 60, 8))
-    assert {len(line) for line in lines} == {60}
-    assert "fault" in lines[0]
-    assert "first write" in lines[0]
-    assert "0s" in lines[-1]
-    assert drill_spec((), (), 60, 8) is None
 
 
 def test_sparklines_show_hiccups_and_silence() -> None:
