@@ -27,7 +27,7 @@ jobs:
             3.11
           cache: pip
           cache-dependency-path: pyproject.toml
-      - run: sudo apt-get update -q && sudo apt-get install -q -y etcd-server
+      - run: sudo apt-get update -q && sudo apt-get install -q -y etcd-server nftables
       - run: .ci/run
 
   macos:

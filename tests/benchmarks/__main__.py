@@ -29,6 +29,7 @@ ALL: dict[str, tuple[list[str], list[str]]] = {
     "graph_cost": ([], []),
     "replay": ([], ["--seconds", "600", "--seeks", "5"]),
     "demo_cluster": ([], []),
+    "seeding": ([], ["--entries", "1000"]),
     "run_store": ([], ["--runs", "200", "--seconds", "5"]),
 }
 """Per benchmark, what it is given for a whole measurement, and for a quick one."""
