@@ -315,7 +315,8 @@ def run_drill(settings: Settings, make_demo: MakeDemo) -> int:
         if settings.json:
             write_result(json.dumps(drill_document(ended, session.cluster_summary(), settings.tier), indent=2))
         else:
-            write_result(f"{wrapped(headline(ended))}\n\n{drill_table(ended)}")
+            remarks = session.drill_load.remarks if session.drill_load is not None else ()
+            write_result("\n".join([wrapped(headline(ended)), "", drill_table(ended), *map(wrapped, remarks)]))
 
     return _run(settings, make_demo, work)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import _socket
 import gc
 import os
+import signal
 import socket
 import sys
 from itertools import chain, groupby
@@ -23,6 +24,11 @@ PROGRAMS_WITHIN = 2 / 3
 # of the thousand processes here would compile the whole program anew, which takes half as long as its start.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 sys.dont_write_bytecode = False
+
+# The program leaves signals ignored that were so at its start, as these are in the background or under nohup.
+for number, usual in ((signal.SIGINT, signal.default_int_handler), (signal.SIGHUP, lambda *_: None)):
+    if signal.getsignal(number) is signal.SIG_IGN:
+        signal.signal(number, usual)
 
 # PySyncObj puts a function that works on Windows only in the place of `socket.inet_ntop`, in whatever process imports
 # it. In the program only the demo's nodes do; here the program under test runs beside tests of the nodes' parts.

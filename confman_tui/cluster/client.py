@@ -41,6 +41,7 @@ from confman_tui.systems.interface import (
     BATCH_BYTES,
     BATCH_ENTRIES,
     Access,
+    Account,
     Listing,
     Meaning,
     Request,
@@ -115,6 +116,11 @@ class ConfmanClient:
     def nodes(self, nodes: Sequence[str]) -> None:
         self._exchange.nodes = tuple(nodes)
         self._short = short_names(nodes)
+
+    @property
+    def account(self) -> Account | None:
+        """With the latest token, so that a login need not be part of what is measured."""
+        return self._exchange.account
 
     def know_others(self, others: Mapping[str, str]) -> None:
         """From now on follow redirects to these names of nodes, too (`NodeNames.others`, which may go on growing)."""

@@ -125,7 +125,7 @@ class Election:
     stuck_s: float = 0.0
     """The longest time that one of them took, whatever became of it."""
     stuck_on: str | None = None
-    """The node that most of them were sent to."""
+    """The nodes that kept them, with blanks between."""
     cause: ElectionCause | None = None
     """None: nobody was elected (yet), or it was kept by a version that did not judge it."""
     evidence: str = ""

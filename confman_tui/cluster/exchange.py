@@ -13,7 +13,7 @@ import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager, nullcontext
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final, cast
 
 import httpx
@@ -78,7 +78,7 @@ class Exchange:
         self.others: Mapping[str, str] = NO_OTHERS
         """Which of them other names mean (`confman_tui.cluster.node_names`)."""
         self._system = system
-        self._account = account
+        self.account = account
         self._headers = system.headers(api_key)
         self._login = asyncio.Lock()
         self._timeout_s = timeout_s
@@ -161,7 +161,7 @@ class Exchange:
             RedirectedAwayError: any other redirect.
             NotConfmanError: an answer that is compressed.
         """
-        redirected, may_log_in = False, self._account is not None
+        redirected, may_log_in = False, self.account is not None
         while True:
             headers = self._headers
             response = await self._send(node, request, light=light)
@@ -211,9 +211,9 @@ class Exchange:
         """Get a new token, unless another request has got one since these headers were sent. The answer if that
         fails."""
         async with self._login:
-            if headers is not self._headers or self._account is None:
+            if headers is not self._headers or self.account is None:
                 return None
-            request = self._system.login(self._account)
+            request = self._system.login(self.account)
             if request is None:
                 return None
             opened = Opened(node, await self._send(node, request), False)
@@ -221,7 +221,8 @@ class Exchange:
             if opened.response.status_code != 200:
                 return Opened(node, opened.response, False, body, of_login=True)
             try:
-                self._headers = self._system.headers(self._system.token(body))
+                self.account = replace(self.account, token=self._system.token(body))
+                self._headers = self._system.headers(self.account.token)
             except ValueError:
                 raise NotConfmanError(f"{node} answers a login without a token") from None
             return None

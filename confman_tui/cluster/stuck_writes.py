@@ -7,7 +7,6 @@ the new leader serves after one or two.
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection
 from dataclasses import replace
 
@@ -42,7 +41,7 @@ class StuckWrites:
         again = election.origin + election.first_write_s
         stuck = [one for one in tuple(self._slow) if one[0] < again < one[1] - STUCK_S]
         if stuck:
-            node = Counter(one[2] for one in stuck).most_common(1)[0][0]
+            node = " ".join(sorted({one[2] for one in stuck}))
             longest = max(ended - sent for sent, ended, _ in stuck)
             election = replace(election, stuck_writes=len(stuck), stuck_s=longest, stuck_on=node)
         self._waiting[election.origin] = election

@@ -37,6 +37,8 @@ class Watched:
     def take(self, news: ClusterView | Election) -> None:
         """The view after a poll that changed something, or an election, as far as it was measured."""
         match news:
+            case ClusterView(leader=None) if any(node.state is NodeState.UNKNOWN for node in news.nodes):
+                pass  # the leader may not have been asked yet
             case ClusterView(leader=None) if self._without_since is None:
                 led = self.view.leader if self.view is not None else None
                 lost = (node.since for node in news.nodes if node.node == led and node.state is not NodeState.LEADER)

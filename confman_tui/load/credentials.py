@@ -18,7 +18,7 @@ class Credentials:
         """``secret``: the API key, which is left aside for systems that have none."""
         self.system = SYSTEMS[access.system]
         self.account = access.account
-        self.secret = secret if self.system.facts.takes_key else ""
+        self.secret = secret if self.system.facts.takes_key else self.account.token if self.account else ""
         """The API key or the token."""
         self._lines: dict[int, tuple[Mapping[str, str], bytes]] = {}
         """With the headers, so that their ids stay theirs."""

@@ -232,6 +232,21 @@ class Opening:
 
 
 @dataclass(frozen=True, slots=True)
+class Uncorrected:
+    """An open loop's latencies from the actual start of each request, beside those from the intended start."""
+
+    p50_us: int | None
+    p90_us: int | None
+    p95_us: int | None
+    p99_us: int | None
+    p999_us: int | None
+    p9999_us: int | None
+    max_us: int | None
+    histogram: str
+    """As `RunOutcome.histogram`."""
+
+
+@dataclass(frozen=True, slots=True)
 class NodeOutcome:
     """The requests sent to one node in a run, and how they ended. A redirected request counts for the node it was sent
     to first, with its whole time."""
@@ -273,26 +288,7 @@ class NodeOutcome:
 
 
 @dataclass(frozen=True, slots=True)
-class Percentiles:
-    """The latencies of a whole run's successful requests, in µs; None without any."""
-
-    p50_us: int | None
-    p90_us: int | None
-    p95_us: int | None
-    p99_us: int | None
-    p999_us: int | None
-    p9999_us: int | None
-    max_us: int | None
-    histogram: str
-    """HdrHistogram of successful requests (1 µs to 60 s, 3 digits), its V2 encoding in base64."""
-
-
-Uncorrected = Percentiles
-"""Those of an open loop from each request's actual start."""
-
-
-@dataclass(frozen=True, slots=True)
-class RunOutcome(Percentiles):
+class RunOutcome:
     """Totals of one run, from our own recorder. Latencies run from the intended start of each request; in a closed
     loop that is its actual start."""
 
@@ -305,6 +301,15 @@ class RunOutcome(Percentiles):
     """Normalised texts of what went wrong, with their counts (no key, no URL path in them)."""
     reads_ok: int
     writes_ok: int
+    p50_us: int | None
+    p90_us: int | None
+    p95_us: int | None
+    p99_us: int | None
+    p999_us: int | None
+    p9999_us: int | None
+    max_us: int | None
+    histogram: str
+    """HdrHistogram of successful requests (1 µs to 60 s, 3 digits), its V2 encoding in base64."""
     read_histogram: str
     write_histogram: str
     per_node: Mapping[str, int]

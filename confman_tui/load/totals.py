@@ -9,7 +9,7 @@ from dataclasses import asdict
 from confman_tui.cluster.watch_mode import late_write_s
 from confman_tui.core.percentiles import nearest_ranks
 from confman_tui.load.histogram import LatencyCounts, encode, percentiles_us
-from confman_tui.load.run_model import Cause, NodeOutcome, Opening, Percentiles, RunOutcome, SecondSample
+from confman_tui.load.run_model import Cause, NodeOutcome, Opening, RunOutcome, SecondSample, Uncorrected
 from confman_tui.load.second import Failure, SecondCounts, add_up
 
 OPENING_S = 2.0
@@ -226,6 +226,6 @@ def _failures_of(failures: Mapping[Failure, int]) -> tuple[dict[Cause, int], dic
     return causes, texts
 
 
-def _percentiles(counts: LatencyCounts) -> Percentiles:
+def _percentiles(counts: LatencyCounts) -> Uncorrected:
     p50, p90, p95, p99, p999, p9999 = percentiles_us(counts, _RUN_PERCENTS).values()
-    return Percentiles(p50, p90, p95, p99, p999, p9999, counts.greatest, encode(counts.histogram()))
+    return Uncorrected(p50, p90, p95, p99, p999, p9999, counts.greatest, encode(counts.histogram()))

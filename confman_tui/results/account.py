@@ -238,7 +238,7 @@ def election_words(election: Election, name: Name = short_node) -> str:
 def stuck_words(election: Election, name: Name = short_node) -> str:
     """``42 writes were stuck for 7.0 s on 127.0.0.1:22379``, for an election that left some hanging."""
     some = "1 write was" if election.stuck_writes == 1 else f"{election.stuck_writes:,} writes were"
-    return f"{some} stuck for {election.stuck_s:.1f} s on {name(election.stuck_on)}"
+    return f"{some} stuck for {election.stuck_s:.1f} s on {' and '.join(map(name, (election.stuck_on or '').split()))}"
 
 
 def outage_words(outage: Outage, name: Name = short_node) -> str:

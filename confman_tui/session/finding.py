@@ -77,7 +77,7 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
         alone = "decide by themselves how fresh reads are; leave it out"
         raise UsageError(f"--consistency: {facts.title}'s nodes {offered if facts.consistencies else alone}")
     largest = max((settings.payload_bytes, *settings.payload_steps))
-    if largest > facts.largest_value:
+    if largest > facts.largest_value and not (facts.compresses and (demo or settings.payload_kind == "json")):
         raise UsageError(
             f"--payload: {size_words(largest)} is too much; {facts.title} takes {size_words(facts.largest_value)}"
         )

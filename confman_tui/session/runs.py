@@ -93,7 +93,7 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
         namespaces=dataset.namespaces,
         keys=dataset.keys,
         api_key=session.cluster.secret,
-        access=session.cluster.found.access,
+        access=replace(session.cluster.found.access, account=session.cluster.client.account),
         rate=rate,
         warmup_s=settings.warmup_s,
         workers=settings.workers + settings.expect_workers,

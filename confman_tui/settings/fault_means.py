@@ -15,6 +15,7 @@ from typing import Any, Final
 
 from confman_tui.settings.fault_kinds import LINKS, FaultKind
 from confman_tui.settings.values import text
+from confman_tui.systems import ETCD
 
 SIGNALS: Final = {FaultKind.KILL: "KILL", FaultKind.PAUSE: "STOP", FaultKind.RESUME: "CONT"}
 """What ``{signal}`` stands for."""
@@ -74,6 +75,8 @@ class FaultMeans:
     """Whether processes of this machine may be killed and paused."""
     commands: Mapping[FaultKind, str] = field(default_factory=dict)
     """The user's, by what they do."""
+    links: bool = True
+    """Whether a demo cluster's Raft links are this program's own."""
 
     @classmethod
     def of(cls, values: Mapping[str, Any], *, demo: bool | None = None) -> FaultMeans:
@@ -83,7 +86,7 @@ class FaultMeans:
             demo: whether the demo cluster is used, if that is not as set.
         """
         if values["demo"] if demo is None else demo:
-            return cls(demo=True)
+            return cls(demo=True, links=values.get("system") != ETCD.facts.name)
         commands: dict[FaultKind, str] = {}
         if (common := values["fault_cmd"]) is not None:
             commands = dict.fromkeys(SIGNALS if "signal" in _PLACE.findall(common) else COMMANDED, common)
@@ -97,6 +100,8 @@ class FaultMeans:
 
     def why_not(self, kind: FaultKind) -> str:
         """Why this can't be done to a node, as a clause; empty if it can."""
+        if not self.links and kind in LINKS:
+            return "Raft links can be touched on the embedded cluster only (--demo without --system)"
         if self.demo or kind in self.commands or (self.signals and kind in SIGNALS):
             return ""
         if kind in (*LINKS, FaultKind.HEAL):

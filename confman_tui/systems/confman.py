@@ -74,6 +74,7 @@ class Confman:
         has_namespaces=True,
         ignores_case=True,
         longest_election_timeout_s=3.0,
+        compresses=True,
         remarks={64 * 1024: "values of 64 KiB and more, which Confman keeps as blobs: slower by far"},
         advice={
             Meaning.LOGIN: "the API key was refused; --api-key or CONFMAN_BENCH_API_KEY",

@@ -94,6 +94,8 @@ class Account:
 
     user: str
     password: str = field(repr=False)
+    token: str = field(default="", repr=False)
+    """Of an earlier login, to begin with."""
 
     @classmethod
     def of(cls, user: str | None, password: str | None) -> Account | None:
@@ -220,6 +222,8 @@ class Facts:
     """How long a follower waits for its leader at most, with the system's defaults, in seconds."""
     remarks: Mapping[int, str] = field(default_factory=dict)
     """What limits a run's figures, by the least size of written values in bytes; 0: of every run."""
+    compresses: bool = False
+    """Whether `largest_value` counts after compression."""
     after_cleaning: str = ""
     """What stays when all entries were removed, in words."""
     advice: Mapping[Meaning, str] = field(default_factory=dict)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from textual.content import Content
 
 from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.results.account import stuck_words
 from confman_tui.results.tables import election_words
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import Look
@@ -139,12 +140,13 @@ def text(election: Election, names: Mapping[str, str], *, ongoing: bool = False)
     head += f" {outcome(election, names, ongoing=ongoing)}"
     words = [head, *([gap] if (gap := gap_words(election)) else []), *([steps] if steps else [])]
     line = ": ".join([words[0], ", ".join(words[1:])]) if len(words) > 1 else words[0]
-    return clean("; ".join([line, *([why] if (why := _why(election)) else [])]))
+    return clean("; ".join([line, *([why] if (why := _why(election, names)) else [])]))
 
 
-def _why(election: Election) -> str:
-    """The evidence for the cause; an injected fault needs none."""
-    return "" if election.fault is not None else election.evidence
+def _why(election: Election, names: Mapping[str, str]) -> str:
+    """The evidence for the cause, which an injected fault does not need, and the writes that were stuck."""
+    stuck = stuck_words(election, lambda node: name_of(node, names)) if election.stuck_writes else ""
+    return "; ".join(filter(None, ("" if election.fault is not None else election.evidence, stuck)))
 
 
 def card(
@@ -182,7 +184,7 @@ def card(
     room = width - len(_INDENT)
     below = [bar(election, min(room, MOST_BAR), look, now=now)]
     below += step_words(election, room, look, ongoing=ongoing, last=(gap, loud))
-    below += [Content.assemble((part, look.dim)) for part in wrap(clean(_why(election)), room, _MOST_REASONS)]
+    below += [Content.assemble((part, look.dim)) for part in wrap(clean(_why(election, names)), room, _MOST_REASONS)]
     return [*lines, *(Content(_INDENT) + line for line in below)]
 
 

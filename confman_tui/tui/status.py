@@ -305,12 +305,12 @@ def cluster(state: UiState, look: Look) -> list[Part]:
     if config is None:
         return []
     entry = clean(config.entry, 60)
-    parts = [Part(entry, look.text, 3, entry.removeprefix("http://"))]
+    parts = [Part(clean(config.system, 40), look.text, 2), Part(entry, look.text, 3, entry.removeprefix("http://"))]
     if config.insecure:
         parts.append(Part("insecure: certificates not checked", look.alarm, 4, "insecure"))
     of_ours = "demo cluster, fsync" if config.fsync else "demo cluster"
     of_ours = of_ours if config.demo else _nodes(len(config.nodes))
-    parts.append(Part(f"{clean(config.system, 40)}, {of_ours}" if config.system else of_ours, look.dim, 7))
+    parts.append(Part(of_ours, look.dim, 7))
     if state.watched is not None:
         return parts
     keys = f"{numbers.count(config.namespaces * config.keys_per_namespace)} keys"

@@ -148,13 +148,13 @@ async def test_seeding_can_be_stopped_and_returns_the_written_keys(demo: DemoClu
                 stop.set()
 
         keys = await seeding.seed(client, watch.leader, tier, 64, stop_soon, stop)
-        assert 20 <= len(keys) < 60
+        assert 20 <= len(keys) < 20 + seeding.SMALL_AT_ONCE
         leader = watch.leader()
         assert leader is not None
         names = namespaces_of(tier)
         found = set(await contents(client, leader, names))
         assert set(keys) <= found
-        assert len(found) < len(keys) + client.concurrency, "more than what was under way when it was cut off"
+        assert len(found) < len(keys) + seeding.SMALL_AT_ONCE, "more than what was under way when it was cut off"
         await removal.remove(client, watch.leader, names, ignore, go_on)
         stop.set()
         await removal.remove(client, watch.leader, names, ignore, stop)

@@ -18,7 +18,7 @@ def test_writes_that_outlast_the_election_are_counted_once_they_have_ended() -> 
     slow += [(100.0, 102.0, A), (101.3, 104.0, B)]
     assert stuck.late(108.0) == (), "others may still end"
     (found,) = stuck.late(109.0)
-    assert (found.stuck_writes, round(found.stuck_s, 3), found.stuck_on) == (3, 7.0, A)
+    assert (found.stuck_writes, round(found.stuck_s, 3), found.stuck_on) == (3, 7.0, " ".join(sorted((A, B))))
     assert stuck.late(110.0) == ()
     slow.append((101.1, 110.1, B))
     stuck.load_ended = True

@@ -18,6 +18,12 @@ from tests.support.waiting import DEADLINE_S
 EPOCH = 1_790_000_000.0
 
 
+@pytest.fixture(autouse=True)
+def present_time():
+    """gevent's timeouts count from when its loop last ran, which may be minutes ago."""
+    gevent.get_hub().loop.update_now()
+
+
 def near(times: Any) -> Any:
     """Equal to within a microsecond: relative to seconds since the epoch, anything would be."""
     return pytest.approx(times, rel=0, abs=1e-6)

@@ -65,7 +65,7 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path: Path) -> 
         assert gap.start_s + story.origin == pytest.approx(outage.start, abs=0.001)
         length = f"{outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
         assert f"no write for {length}; {fault.text}" in report
-        assert f"{length} without writes" in done.stdout
+        assert f"no write for {length}; {fault.text}" in " ".join(done.stdout.split())
     # the events of the run say the same as its result
     again = data.account.outages(data.result.outcome.started, data.result.outcome.ended)
     assert [outage_words(one) for one in again] == [outage_words(one) for one in outages]

@@ -7,6 +7,12 @@ from pathlib import Path
 
 from tests.support.program import HEADLESS_DEMO, StartedProgram
 
+FOR_OTHERS = {
+    **dict.fromkeys(("LOCUST_PLAYWRIGHT", "LOCUST_USERS", "GEVENT_LOOP", "WEB_CONCURRENCY", "TZ"), "nonsense"),
+    **dict.fromkeys(("SSLKEYLOGFILE", "PROMETHEUS_MULTIPROC_DIR"), "/nowhere/at/all"),
+    "http_proxy": "http://127.0.0.1:1",
+}
+
 
 def nohup_and_more() -> None:
     """SIGHUP is ignored, as by nohup, and SIGINT, as for a shell's commands in the background. Some supervisors leave
@@ -18,7 +24,7 @@ def nohup_and_more() -> None:
 
 def test_ignored_signals_stay_ignored_and_others_variables_decide_nothing(tmp_path: Path) -> None:
     program = StartedProgram(
-        [*HEADLESS_DEMO, "--scenario", "write-1u", "--duration", "1"], tmp_path, inherit=nohup_and_more
+        [*HEADLESS_DEMO, "--scenario", "write-1u", "--duration", "1"], tmp_path, inherit=nohup_and_more, **FOR_OTHERS
     )
     program.wait_said("write-1u started")
     program.process.send_signal(signal.SIGHUP)

@@ -79,10 +79,10 @@ def test_the_cost_of_a_return_is_in_the_table_and_in_the_files(tmp_path: Path) -
     ended = replace(drill, rounds=(*rounds, drill.rounds[2]), availability=(away,))
     said = "127.0.0.1:6100 served no reads for 5.2 s while others did (2 times; by reads and polls)"
     assert said in drill_table(ended)
-    assert drill_table(ended).splitlines()[13:16] == [
-        "back                node  answers  follows  caught up  slow for  rate  failed  lost again",
-        "1         127.0.0.1:6100     0.02     0.05       0.11      1.40  62 %       3        0.31",
-        "2         127.0.0.1:6100     0.02     0.05          -      0.00     -       0           -",
+    assert drill_table(ended).splitlines()[14:17] == [
+        "back  node            answers  follows  caught up  slow for  rate  failed  lost again",
+        "1     127.0.0.1:6100     0.02     0.05       0.11      1.40  62 %       3        0.31",
+        "2     127.0.0.1:6100     0.02     0.05          -      0.00     -       0           -",
     ]
     table, document = save_drill(ended, tmp_path, "small", result_samples.CLUSTER)
     with table.open(newline="") as stream:
@@ -108,19 +108,20 @@ def test_an_unjudged_round_never_counts() -> None:
 
 def test_the_drills_table() -> None:
     assert drill_table(_drill()).splitlines() == [
-        "round       fault            node  detect  elect  agree  write  90 %  no writes  return  terms",
-        "1            kill  127.0.0.1:6100    0.12   1.43   1.50   1.60  2.50       1.62    0.25    6→7",
-        "2            kill  127.0.0.1:6100    0.12   1.43   1.50   1.60     -       2.62       -    6→7",
-        "3 unjudged   kill  127.0.0.1:6100       -      -      -      -     -          -       -      -",
+        "round       fault  node            detect  elect  agree  write  90 %  no writes  return  terms",
+        "1           kill   127.0.0.1:6100    0.12   1.43   1.50   1.60  2.50       1.62    0.25    6→7",
+        "2           kill   127.0.0.1:6100    0.12   1.43   1.50   1.60     -       2.62       -    6→7",
+        "3 unjudged  kill   127.0.0.1:6100       -      -      -      -     -          -       -      -",
         "min                                  0.12   1.43   1.50   1.60  2.50       1.62    0.25",
         "median                               0.12   1.43   1.50   1.60  2.50       2.12    0.25",
         "max = p95                            0.12   1.43   1.50   1.60  2.50       2.62    0.25",
-        "detect to 90 %: seconds from the fault; write: one was acknowledged; 90 %: of the rate before",
+        "round 2: 127.0.0.1:6100 did not come back: not ready for 30 s",
+        "round 3 unjudged: too few writes to judge",
+        "seconds from the fault until the leader was seen lost (detect), a new one elected, all nodes agreed,",
+        "    the first write was acknowledged, and 90 % of the rate before were back",
         "no writes: for how long, ± 0.02 s, wherever it began",
         "return: seconds from the end of the fault until the node had caught up",
         "of 2 rounds the 95th percentile is the maximum",
-        "round 3 unjudged: too few writes to judge",
-        "round 2: 127.0.0.1:6100 did not come back: not ready for 30 s",
         "writes: ok: 10 acknowledged, 10 read back, 0 lost, 0 stale, 0 phantom, 0 of 0 unknown present",
         "2 of 3 rounds judged, no write lost.",
     ]

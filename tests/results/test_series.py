@@ -66,7 +66,7 @@ def test_steps_that_the_generator_limited_make_no_knee() -> None:
 @pytest.mark.parametrize(
     ("rates", "said"),
     [
-        ((400, 390, 100), "knee at 1 KB: 390 req/s, p99 9.00 ms; beyond it throughput falls to 100 req/s"),
+        ((400, 390, 100), "knee at 1 KB: 390.0 req/s, p99 9.00 ms; beyond it throughput falls to 100.0 req/s"),
         ((400, 390, 360), "no knee: 100 KB gets 90 % of the best throughput"),
     ],
 )
@@ -128,7 +128,7 @@ def test_repeated_steps_show_which_changes_are_noise() -> None:
     (line,) = noise_lines(series)
     assert line.startswith("read-10u, 2 users to 4 users: req/s +0.0 %, within the noise (± ")
     assert "± 95 %" in series_table(series)
-    assert verdict_of(series)[0].startswith("knee at 2 users: 199 req/s")
+    assert verdict_of(series)[0].startswith("knee at 2 users: 199.0 req/s")
 
 
 def test_files_and_documents_hold_every_step(tmp_path: Path) -> None:

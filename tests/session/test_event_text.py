@@ -72,10 +72,10 @@ def line(event: Event, *known: float) -> EventLine:
             "read-1u: generator-bound, not the cluster's limit: no core was free; try fewer users",
         ),
         (LeftoversFound(("bench-small-000",)), "leftovers of an earlier run: 1 namespace"),
-        (VerificationEnded("drill", VERIFIED), "drill verified: 690 writes read back, 640 acknowledged, 0 lost"),
+        (VerificationEnded("drill", VERIFIED), "drill verified: 0 lost, 690 writes read back, 640 acknowledged"),
         (
             VerificationEnded("drill", replace(VERIFIED, nodes_read=2, nodes=3)),
-            "drill verified: 690 writes read back from 2 of 3 nodes, 640 acknowledged, 0 lost",
+            "drill verified: 0 lost, 690 writes read back from 2 of 3 nodes, 640 acknowledged",
         ),
         (
             VerificationEnded("drill", replace(VERIFIED, nodes_read=3, nodes=3, diverged=2)),
@@ -101,7 +101,8 @@ def test_a_result_states_the_reasons_against_its_figures() -> None:
     outcome = result_samples.outcome(requests=100, failures=4, not_started=45)
     bound = GeneratorBound(5, "no core was free", "fewer users")
     ended = line(ScenarioEnded(result_samples.result(outcome=outcome, generator_bound=bound, note="INVALID: lost")))
-    assert " 4 failed, 45 never began · INVALID: lost · generator-bound for 5 s" in ended.text
+    assert ended.text.startswith("write-10u marked (generator-bound): 88.0 req/s, p99 110 ms, 4 of 100 requests failed")
+    assert ended.text.endswith(" · 45 never began · INVALID: lost")
     assert ended.level is Level.WARNING
 
 
@@ -112,10 +113,10 @@ def test_a_notice_that_is_more_than_news_is_a_problem() -> None:
 
 def test_an_election_that_has_a_line_gets_another_about_its_recovery_only() -> None:
     election = measured()
-    assert line(ElectionMeasured(election)).text.startswith("election of :6200: serving after 1.50 s, writing after ")
+    assert line(ElectionMeasured(election)).text.startswith(":6200 elected in term 7 after 1.50 s; ")
     assert line(ElectionMeasured(election), election.origin).text == "back at 90 % after 2.40 s"
     assert line_of(ElectionMeasured(replace(election, recover90_s=None)), port, (election.origin,), 160.0) is None
-    assert line(ElectionMeasured(replace(election, new_leader=None))).text == "election without a winner"
+    assert line(ElectionMeasured(replace(election, new_leader=None))).text.startswith("election without a winner")
 
 
 def test_a_returned_leader_is_described_as_the_former_leader() -> None:
@@ -125,7 +126,7 @@ def test_a_returned_leader_is_described_as_the_former_leader() -> None:
 
 def test_a_stall_without_an_election_is_described_as_a_stall() -> None:
     stall = replace(measured(), new_leader=NODES[1], old_leader=NODES[1], term_before=1, term_after=1)
-    assert line(ElectionMeasured(stall)).text.startswith(":6200 leads on in term 1: serving after 1.50 s")
+    assert line(ElectionMeasured(stall)).text.startswith(":6200 leads again, still in term 1 after 1.50 s")
 
 
 def measured() -> Election:
@@ -140,11 +141,6 @@ def test_an_election_without_an_injected_fault_states_its_cause() -> None:
     unknown = line(ElectionMeasured(replace(spurious, cause=ElectionCause.UNKNOWN)))
     assert unknown.text.endswith("; cause unknown: it answered all 12 polls")
     assert unknown.level is Level.INFO
-
-
-def test_an_election_whose_first_write_came_before_the_poll_that_shows_its_leader() -> None:
-    election = replace(measured(), serving_s=2.13, first_write_s=2.09)
-    assert line(ElectionMeasured(election)).text == "election of :6200: writing after 2.09 s"
 
 
 def test_a_return_has_a_line_for_its_steps_and_one_for_what_it_cost() -> None:
@@ -164,7 +160,7 @@ def test_a_verification_names_the_nodes_that_it_leaves_out() -> None:
     note = "judged without :6300 (not ready for 30 s)"
     verified = replace(VERIFIED, note=note, without=(UnreadNode(NODES[2], "not ready for 30 s"),))
     said = line(VerificationEnded("drill", verified))
-    assert said.text == f"drill verified: 690 writes read back, 640 acknowledged, 0 lost; {note}"
+    assert said.text == f"drill verified: 0 lost, 690 writes read back, 640 acknowledged; {note}"
     assert said.level is Level.WARNING
     lost = line(VerificationEnded("drill", replace(verified, lost=3)))
     assert lost.text == f"drill: 3 LOST, 0 phantom writes; {note}"

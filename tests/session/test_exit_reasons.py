@@ -55,7 +55,7 @@ def test_the_first_of_the_order_that_applies(results: tuple[ScenarioResult, ...]
 
 
 def test_the_order_holds_each_code_once_and_the_worst_first() -> None:
-    agreed = (70, 130, 5, 10, 12, 7, 11, 4, 9, 8, 13, 6, 1)
+    agreed = (70, 130, 5, 10, 12, 7, 11, 4, 9, 8, 6, 1, 13)
     assert sorted(EXIT_ORDER) == sorted({*EXIT_CODES, *agreed} - {0})
     assert [code for code in EXIT_ORDER if code in agreed] == list(agreed)
     every = [ExitReason(code, "") for code in reversed(agreed)]

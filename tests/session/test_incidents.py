@@ -10,6 +10,7 @@ from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.cluster.writes.gaps import WriteStream
 from confman_tui.session.events import ElectionAdvanced, Event
 from confman_tui.session.incidents import IncidentTracker
+from confman_tui.systems import CONFMAN
 
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
 
@@ -17,7 +18,7 @@ NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:630
 def test_each_step_of_an_election_in_progress_is_reported() -> None:
     events: list[Event] = []
     book = SimpleNamespace(stream=WriteStream(), slow=())
-    monitor = SimpleNamespace(nodes=NODES, book=book, metrics=MetricsHistory())
+    monitor = SimpleNamespace(nodes=NODES, book=book, metrics=MetricsHistory(), facts=CONFMAN.facts)
     none = cast(Any, None)
     tracker = IncidentTracker(cast(Any, monitor), none, events.append, lambda: 100.0)
     tracker.on_fact(Fact(FactKind.LEADER_SERVING, 90.0, NODES[0], 6))

@@ -71,3 +71,9 @@ def test_what_is_possible_by_which_means() -> None:
     assert "--isolate-cmd" in local.why_not(ISOLATE)
     assert "--allow-faults" in of(restart_cmd="run {port}").why_not(KILL)
     assert not any(map(FaultMeans(demo=True).why_not, FaultKind))
+
+
+def test_the_links_of_a_demo_cluster_of_etcd_are_its_own():
+    means = FaultMeans.of({"demo": True, "system": "etcd"})
+    assert not means.why_not(FaultKind.PAUSE)
+    assert "embedded cluster only" in means.why_not(FaultKind.ISOLATE)

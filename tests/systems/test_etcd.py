@@ -62,7 +62,7 @@ def test_the_same_status_means_different_things_by_its_message():
     # 3.4 has no message, and another status
     assert ETCD.outcome(500, b'{"error":"context deadline exceeded","code":2}').not_done
     full = ETCD.outcome(429, b'{"code":8,"message":"etcdserver: mvcc: database space exceeded"}')
-    assert (full.meaning, full.not_done) == (Meaning.FULL, True)
+    assert (full.meaning, full.not_done) == (Meaning.FULL, False), "it is also said of a write that was applied"
 
 
 def test_every_recorded_error_has_a_meaning():

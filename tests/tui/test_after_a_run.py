@@ -69,7 +69,7 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size: tup
 async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_path: Path) -> None:
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
-        said = "✓ write-10u passed · 206 req/s · p99 120 ms · 12 failed · 1 election · 1.62 s without writes · 0 lost"
+        said = "✓ write-10u passed · 205.9 req/s · p99 120 ms · 12 failed · 1 election · 1.62 s without writes · 0 lost"
         assert board.lines()[2].strip().startswith(said), "below the header"
         assert "h runs, report, compare" in board.lines()[-1]
 
@@ -164,7 +164,7 @@ async def test_a_drills_verdict_is_its_own(tmp_path: Path) -> None:
         assert "✓ drill passed · 0 of 0 rounds judged · 0 of 10 acknowledged writes lost" in board.text()
         await board.pilot.resize_terminal(200, 50)
         await board.drawn()
-        assert "requests per class, drill" in board.text(), "the histogram of a large screen holds it too"
+        assert "█ drill" in board.text(), "the histogram of a large screen holds it too"
 
 
 class Farewell:
@@ -204,7 +204,7 @@ def farewell(tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: py
 def test_leaving_prints_one_line_of_what_ran(farewell: Farewell) -> None:
     (line,) = farewell(ran=True).splitlines()
     assert line.startswith("confman-tui: read-1u passed: ")
-    assert "; write-10u passed: 206 req/s, p99 120 ms, 12 of 3,100 requests failed, 1 election (" in line
+    assert "; write-10u passed: 205.9 req/s, p99 120 ms, 12 of 3,100 requests failed, 1 election (" in line
     assert line.endswith(f"files in {farewell.folder}")
 
 

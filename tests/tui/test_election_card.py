@@ -43,7 +43,9 @@ def test_the_bar_is_to_scale_and_each_step_has_its_seconds() -> None:
     assert bar.plain == "░" * 2 + "▒" * 24 + "▓" * 4 + "█" * 2 + "▃" * 16
     assert sum(runs.values()) == 48
     words = "  ".join(line.plain for line in election_card.step_words(election, 200, LOOK))
-    assert words == "░ lost 0.10 s  ▒ claim 1.30 s  ▓ serving 1.50 s  █ first write 1.62 s  ▃ 90 % 2.40 s"
+    assert (
+        words == "░ leader lost 0.10 s  ▒ new one named 1.30 s  ▓ elected 1.50 s  █ first write 1.62 s  ▃ 90 % 2.40 s"
+    )
     assert election_card.bar(election, 48, LOOK, whole_s=4.8).cell_length == 24, "to the scale of others"
 
 
@@ -52,7 +54,7 @@ def test_a_step_that_polls_showed_after_the_first_write_does_not_lengthen_the_ou
     bar = election_card.bar(late, 32, LOOK)
     assert "█" not in bar.plain
     assert bar.plain == "░" * 2 + "▒" * 24 + "▓" * 6
-    assert "serving 2.00 s" in election_card.step_words(late, 200, LOOK)[0].plain
+    assert "elected 2.00 s" in election_card.step_words(late, 200, LOOK)[0].plain
 
 
 def test_an_election_in_progress_grows_and_names_its_next_step() -> None:
@@ -63,7 +65,7 @@ def test_an_election_in_progress_grows_and_names_its_next_step() -> None:
     lines = election_card.card(so_far, NAMES, 60, LOOK, now=so_far.origin + 1.0)
     assert lines[0].plain == "kill :6100 → electing · for 1.00 s"
     assert lines[1].plain.strip() == "░" * 6 + "▒" * 52
-    assert lines[2].plain.strip() == "░ lost 0.10 s  ▒ claim …"
+    assert lines[2].plain.strip() == "░ leader lost 0.10 s  ▒ new one named …"
 
 
 def test_an_election_without_an_injected_fault_shows_its_cause() -> None:
@@ -152,13 +154,13 @@ async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwar
         board.clock.now = T + 51.3
         await board.emit(ElectionAdvanced(lost))
         assert "◔ kill :6100 → electing" in board.text()
-        assert "▒ claim …" in board.text()
+        assert "▒ new one named …" in board.text()
         await board.play(story for story in screen_story.election_run(T) if story[0] > T + 50.9)
         await board.drawn()
         text = board.text()
         assert "electing" not in text
         assert "◔ kill :6100 → :6200, term 7" in text
-        assert "▓ serving 1.50 s" in text
+        assert "▓ elected 1.50 s" in text
         assert "▃ 90 % 2.40 s" in text
         assert "all agree" not in text
 
@@ -170,7 +172,7 @@ async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path: Path) -> 
         lines = [line for line in board.lines() if "▒▒▒" in line]
         assert len(lines) == 3
         assert all("2.40 s" in line for line in lines)
-        assert any("░ lost" in line and "▃ 90 %" in line for line in board.lines())
+        assert any("░ leader lost" in line and "▃ 90 %" in line for line in board.lines())
 
 
 async def test_a_large_screen_has_the_last_elections_and_a_histogram(tmp_path: Path) -> None:
@@ -181,7 +183,7 @@ async def test_a_large_screen_has_the_last_elections_and_a_histogram(tmp_path: P
         text = board.text()
         assert "last elections" in text
         assert any("kill :6100 → :6200, term 7" in line and "first write 1.62 s" in line for line in board.lines())
-        assert "requests per class, last 15 s" in text
+        assert "█ last 15 s" in text
         assert "p99.9" in text
         assert "requests" in text
         stall = replace(measured(), fault=None, origin=T + 70, new_leader=NODES[1], old_leader=NODES[1], term_before=7)

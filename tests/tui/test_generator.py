@@ -119,7 +119,7 @@ async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path: Path) 
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, now))
         assert "generator ● ok" in board.lines()[0], "nothing runs, so nothing is at its limit"
         assert "▲ 15.0 s" in board.text()
-        assert "generator-bound for 5 s" in board.app.state.log.newest_first(None)[0].text
+        assert "marked (generator-bound)" in board.app.state.log.newest_first(None)[0].text
         await board.emit(*started(now + 20))
         assert "▲ generator-bound" not in board.text(), "a new run has no mark"
 
@@ -130,12 +130,12 @@ async def test_the_details_say_why_and_the_means(tmp_path: Path) -> None:
         result = replace(screen_story.result("read-10u", 10, now, now + 15), generator=USE, generator_bound=BOUND)
         await board.emit(*started(now), ScenarioEnded(result))
         board.app.show_details("read-10u")
-        await until(lambda: "Generator, mean and max" in board.text(), "the dialog")
+        await until(lambda: "Generator and nodes" in board.text(), "the dialog")
         await board.pilot.pause()
         words = " ".join(board.text().split())
         for part in (
-            "Generator-bound: not the cluster's limit", "cpu load's thread 95 97 %", "lag screen's loop 1.5 12.2 ms",
-            "oldest in flight 0.50 1.25 s", "cpu worker-1 50 75 %", "cpu :6100 25 50 %", "--workers 1 or more",
+            "for 5 s, not the cluster's limit", "cpu load's thread, % 95 97", "lag screen's loop, ms 1.50 12.2",
+            "oldest in flight, s 0.50 1.25", "cpu worker-1, % 50 75", "cpu :6100, % 25 50", "--workers 1 or more",
         ):  # fmt: skip
             assert part in words, part
 
@@ -149,8 +149,8 @@ async def test_the_details_of_a_run_that_goes_on_give_the_last_second(tmp_path: 
         await until(lambda: "Generator, last second" in board.text(), "the dialog")
         words = " ".join(board.text().split())
         for part in (
-            "cpu load's thread 44 %", "cpu all cores 60 %", "lag screen's loop 1.0 ms", "in flight 7.0",
-            "oldest in flight 1.25 s", "cpu worker-1 50 %", "cpu :6200 24 %",
+            "cpu load's thread, % 44", "cpu all cores, % 60", "lag screen's loop, ms 1.0", "in flight 7.0",
+            "oldest in flight, s 1.25", "cpu worker-1, % 50", "cpu :6200, % 24",
         ):  # fmt: skip
             assert part in words, part
 

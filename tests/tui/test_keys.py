@@ -261,8 +261,8 @@ async def test_e_starts_the_drill_and_v_shows_it(tmp_path: Path) -> None:
         assert isinstance(board.app.screen, RoundsDialog), "the verdict opens by itself"
         await board.drawn()
         text = board.text()
-        assert "2 rounds: longest without writes 1.62 s, 0 lost" in text
-        assert "not judged: too few writes" in text
+        assert "passed: 2 of 3 rounds judged, 1.62 s without writes" in text
+        assert "unjudged: too few writes" in text
         await board.press("escape", "v")
         assert isinstance(board.app.screen, RoundsDialog)
 
@@ -412,7 +412,7 @@ async def test_enter_opens_the_details_of_a_row(tmp_path: Path) -> None:
         await board.drawn()
         text = board.text()
         assert "p99.99" in text
-        assert "3,088 read back, 0 lost" in text
+        assert "0 of 3,088 acknowledged writes lost" in text
         assert "latency histogram" in text
         await board.press("escape", "down", "enter")
         text = board.text()
@@ -693,7 +693,7 @@ async def test_each_rounds_fault_is_named_whole(tmp_path: Path) -> None:
         for width in (60, 72, 80, 120):
             await board.pilot.resize_terminal(width, 40)
             await board.press("v")
-            assert board.text().count("isolate :61234 ") >= 2, width
+            assert board.text().count("isolate  :61234 ") >= 2, width
             await board.press("escape")
             assert board.at_home()
 
@@ -714,16 +714,16 @@ async def test_a_nodes_return_is_shown_and_why_it_did_not_return(tmp_path: Path)
             await board.pilot.resize_terminal(width, 40)
             await board.press("v")
             lines = board.lines()
-            (head,) = [line for line in lines if "fault" in line and "return" in line]
+            (head,) = [line for line in lines if "round" in line and "return" in line]
             end = head.index("return") + len("return")
-            (row,) = [line for line in lines if "kill :6200" in line and "1.62 s" in line]
-            assert row[:end].endswith("33.1 s"), width
-            (row,) = [line for line in lines if "kill :6300" in line and "1.62 s" in line]
+            (row,) = [line for line in lines if "kill   :6200" in line and "1.62" in line]
+            assert row[:end].endswith("33.10"), width
+            (row,) = [line for line in lines if "kill   :6300" in line and "1.62" in line]
             assert row[:end].endswith("-"), width
-            (head,) = [line for line in lines if "caught up" in line]
+            (head,) = [line for line in lines if "caught up  slow" in line]
             assert "lost again" in head, width
-            (row,) = [line for line in lines if ":6300" in line and "1.40 s" in line]
-            assert row[: head.index("caught up") + 9].endswith("0.84 s"), width
+            (row,) = [line for line in lines if ":6300" in line and "1.40" in line]
+            assert row[: head.index("caught up") + 9].endswith("0.84"), width
             text = " ".join(str(board.app.screen.query_one("#rounds").render()).split())
             assert f"round 2: :6300 {sentence}" in text, width
             await board.press("escape")

@@ -187,7 +187,7 @@ async def test_what_comes_too_late_to_be_shown_is_no_defect(tmp_path: Path) -> N
         board.session.emit(rounds[-1], ended, *screen_story.found(screen_story.nodes_of(5)))
         board.app.exit(EXIT_OK)
         board.app.on_events_arrived(EventsArrived(draw_gauges=True))
-        dialog.call_later(dialog._show)
+        dialog.call_later(dialog.show)
         board.app.say("too late")
         board.app.action_help()
     assert board.app.crash is None

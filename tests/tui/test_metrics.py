@@ -71,8 +71,8 @@ def test_the_graph_has_a_level_for_each_span_and_marks_elections() -> None:
     assert spec.log
     lines = {layer.role: [(round(xs[0] + axis.start - START), ys[0]) for xs, ys in layer.runs] for layer in spec.layers}
     assert lines["good"] == [(5, 10.0), (10, 750.0)]
-    assert lines["p50"] == [(5, 50.0)], "neighbours of the same height are one line"
-    assert [word for _, word, _ in plot.legend] == ["heartbeat round", "flush :1", "flush :2"]
+    assert lines["p50"] == [(5, 50.0), (10, 50.0)]
+    assert [word for _, word, _ in plot.legend] == ["flush :1", "flush :2", "heartbeat round"]
     assert plot.spec(TimeWindow(15.0).axis(START + 200), history, 100, 12) is None
 
 

@@ -134,7 +134,7 @@ async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path: Path
         await board.emit(
             ScenarioEnded(replace(done, outcome=outcome, rate=500.0, rate_changes=(RateChange(3.0, 550.0),)))
         )
-        assert "45 never began" in board.text(), "in the log"
+        assert any("45 never began" in line.text for line in board.app.state.log.lines)
         board.app.show_details("write-10u")
         await board.pilot.pause()
         assert re.search(r"p99 +120 +12\.3 ", board.text()), "from when it was due, and from when it was sent"

@@ -39,5 +39,5 @@ async def test_the_details_show_each_node_s_rate_and_percentiles(tmp_path: Path)
         text = board.text()
         assert "reads from" in text
         assert "the followers" in text
-        for words in ("60.0 req/s, p50 2.00, p99 9.00 ms", "19.3 req/s, p50 4.00, p99 12.0 ms", "10 failed"):
-            assert words in text, words
+        for words in ("0 60.0 2.00 9.00", "10 19.3 4.00 12.0"):
+            assert words in " ".join(text.split()), words

@@ -212,7 +212,9 @@ async def test_a_sweep_is_shown_at_every_size(tmp_path: Path, size: tuple[int, i
         await board.emit(SeriesEnded(result_samples.sweep()))
         await board.drawn()
         assert isinstance(board.app.screen, SeriesDialog)
-        assert "read-1u, ms per 1,000 entries: p50 +0.600" in board.text()
+        assert "read-1u, ms per 1,000 entries: p50 +0.600" in " ".join(
+            board.app.screen.query_one("#verdict").content.plain.split()
+        )
 
 
 async def test_a_warm_up_is_shown_while_it_lasts(tmp_path: Path) -> None:
@@ -247,10 +249,10 @@ async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path:
         await board.pilot.pause()
         assert isinstance(board.app.screen, DetailsDialog)
         text = board.text()
-        assert "First 2.0 s, and then" in text
-        assert "50.0     88.0" in text
-        assert "5 runs: median, 95 % confidence" in text
-        assert "100.0  96.1 … 103.9" in text
+        assert "first 2.0 s  then" in text
+        assert "50.0  88.0" in text
+        assert "5 runs  median  95 % confidence" in text
+        assert "100.0     96.1 … 103.9" in text
 
 
 @pytest.mark.parametrize(

@@ -61,7 +61,7 @@ def test_each_change_stands_once_in_the_log() -> None:
     assert len(texts) == len(set(texts))
     assert "kill :6100 (you)" in texts
     assert ":6200 leads, term 7" in texts
-    assert "writes again after 1.62 s without (10 wanted)" in texts
+    assert "writes again after 1.62 s without (10 were due meanwhile)" in texts
     assert any(text.startswith("election after kill :6100 → :6200, term 7: 1.62 s without writes") for text in texts)
 
 

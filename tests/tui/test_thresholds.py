@@ -109,25 +109,6 @@ async def test_a_broken_threshold_is_reported_once_in_a_note_and_in_the_log(tmp_
         assert [line.text for line in board.app.state.log.lines if "threshold" in line.text] == [words]
 
 
-async def test_the_details_show_thresholds_during_and_after_the_run(tmp_path: Path) -> None:
-    async with open_screen(tmp_path) as board:
-        await running(board, SLOW, WINDOW)
-        board.app.show_details("write-10u")
-        await board.pilot.pause()
-        text = board.text()
-        assert "Thresholds" in text
-        assert "✖ write.p(99)<50ms: 61.2 ms" in text
-        assert "… write.p(99)[10s]<80ms: not yet" in text
-        result = replace(screen_story.result("write-10u", 10, START, START + 15), thresholds=(SLOW, UNKNOWN))
-        await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, START + 16))
-        await board.press("escape")
-        board.app.show_details("write-10u")
-        await board.pilot.pause()
-        text = board.text()
-        assert "✖ lost.count==0: unknown" in text
-        assert "no writes were verified" in text
-
-
 async def test_after_the_run_the_row_stays_and_the_verdict_counts_them(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (200, 60)) as board:
         await running(board, FAST, LOST)
@@ -142,3 +123,22 @@ async def test_after_the_run_the_row_stays_and_the_verdict_counts_them(tmp_path:
         assert held is not None
         assert held.verdict is not None
         assert str(held.verdict) == "failed: threshold broken"
+
+
+async def test_the_details_show_thresholds_during_and_after_the_run(tmp_path: Path) -> None:
+    async with open_screen(tmp_path) as board:
+        await running(board, SLOW, WINDOW)
+        board.app.show_details("write-10u")
+        await board.pilot.pause()
+        text = " ".join(board.text().split())
+        assert "Thresholds" in text
+        assert "✖ write.p(99)<50ms broken at 61.2 ms" in text
+        assert "… write.p(99)[10s]<80ms not yet" in text
+        result = replace(screen_story.result("write-10u", 10, START, START + 15), thresholds=(SLOW, UNKNOWN))
+        await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, START + 16))
+        await board.press("escape")
+        board.app.show_details("write-10u")
+        await board.pilot.pause()
+        text = " ".join(board.text().split())
+        assert "✖ lost.count==0 unknown" in text
+        assert "(no writes" in text

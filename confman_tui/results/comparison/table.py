@@ -19,7 +19,7 @@ from confman_tui.results.formatting import wrapped
 from confman_tui.results.tables.markdown import as_markdown
 from confman_tui.results.tables.model import Table, Tone
 
-_HEADING = ("", "old", "new", "change", "95 % interval", "verdict")
+_HEADING = ("metric", "old", "new", "change", "95 % interval", "verdict")
 _TONES: dict[Verdict, Tone] = {Verdict.BETTER: "good", Verdict.WORSE: "bad"}
 NOT_COMPARABLE = "NOT COMPARABLE, compared all the same"
 """Introduces the reasons in each output."""

@@ -22,7 +22,7 @@ from confman_tui.results.tables.series_table import series_table
 from confman_tui.results.watch_words import pace_words
 from confman_tui.settings import Settings
 
-_HEADING = ("run", "label", "req/s", "p99 ms", "failed", "elections", "no writes s", "lost", "verdict")
+_HEADING = ("run", "label", "req/s", "p99 ms", "failed", "elections", "no writes s", "lost")
 
 
 def list_runs(store: RunStore, settings: Settings) -> str:
@@ -43,7 +43,10 @@ def list_runs(store: RunStore, settings: Settings) -> str:
 
 def _listed(runs: Sequence[Manifest]) -> list[str]:
     """Ids are never cut, since they are meant to be copied."""
-    return Table("", _HEADING, list(map(_row, runs)), texts=2).lines(sys.maxsize)
+    lines = Table("", _HEADING, list(map(_row, runs)), texts=2).lines(sys.maxsize)
+    return [
+        f"{line}  {one_line(state, 60)}" for line, state in zip(lines, ("verdict", *map(state_of, runs)), strict=True)
+    ]
 
 
 def _row(run: Manifest) -> tuple[str, ...]:
@@ -57,7 +60,6 @@ def _row(run: Manifest) -> tuple[str, ...]:
         count(figures.elections),
         sensible(figures.longest_without_writes_s),
         count(figures.lost),
-        one_line(state_of(run), 40),
     )
 
 

@@ -25,6 +25,9 @@ def serve(source: int, sink: int) -> None:
     """Answer the requests that come from the descriptor ``source`` until it ends."""
     from confman_tui.tui.charts.drawing import draw
 
+    # only now: on a busy machine that import would take half a minute
+    with contextlib.suppress(OSError):
+        os.nice(NICE)
     read_graph = msgspec.json.Decoder(GraphSpec).decode
     for request in incoming(source, DrawGraph):
         answer: GraphDrawn | GraphNotDrawn
@@ -38,8 +41,6 @@ def serve(source: int, sink: int) -> None:
 def main() -> None:
     """The process's life."""
     end_with_program()
-    with contextlib.suppress(OSError):
-        os.nice(NICE)
     with contextlib.suppress(BrokenPipeError, KeyboardInterrupt):
         serve(STDIN, keep_output_for_messages())
     # At exit, don't flush into a pipe that nobody reads.

@@ -65,7 +65,7 @@ class ComparisonDialog(Sheet):
         self.write("verdict", head, comparison_table(compared))
         self.draw([percentile_graph(runs.latencies), histogram_graph(runs.latencies, 40)])
         sides = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}
-        shown = [(f"{word}  {cause(*one)}", one[0]) for word, found in sides.items() for one in found[:MOST_BARS]]
+        shown = [(f"{word}: {cause(*one)}", one[0]) for word, found in sides.items() for one in found[:MOST_BARS]]
         more = [f"{word}: {len(found) - MOST_BARS} more" for word, found in sides.items() if len(found) > MOST_BARS]
         self.write("rest", partial(bars, shown), Table("", (), (), more))
 

@@ -163,7 +163,7 @@ def _why_no_fault(action: str, state: UiState) -> str | None:
     if state.phase is Phase.DRILL:
         return f"The drill causes the faults; {shown_key('stop', state.keys)} stops it."
     if action in ("kill", "pause", "isolate") and action not in state.config.faults:
-        return f"Nothing says how to {action} these nodes: that takes --{action}-cmd, or the demo cluster."
+        return f"Nothing says how to {action} these nodes: that takes --{action}-cmd, or --demo without --system."
     if action == "pause" and state.touched(frozenset({FaultKind.PAUSE})):
         return None
     if action == "fault":

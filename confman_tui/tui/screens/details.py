@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from functools import partial
 
 from textual.app import ComposeResult
@@ -72,6 +73,7 @@ class DetailsDialog(Sheet):
             if row.sample is not None:
                 used.add(row.sample, row.generator)
             generator = tables.generator_table(used.use(), name, "Generator, last second")
+            generator = replace(generator, heading=(), rows=[one[:2] for one in generator.rows])
             failed = tables.failures_table(row.failed, row.error_texts, row.requests)
             return [_so_far(row), thresholds, generator], [failed, tables.shares_table(row.per_node, name)]
         outcome, reads = result.outcome, result.reads_verdict

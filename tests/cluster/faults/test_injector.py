@@ -129,7 +129,7 @@ def test_isolating_is_for_the_demo_cluster(kind: FaultKind) -> None:
 def test_a_process_that_does_not_answer_like_confman_is_left_alone() -> None:
     control = Nodes()
     injector = FaultInjector(NODES, control, lambda: (B, C), means(), clock=Time())
-    with pytest.raises(FaultRefusedError, match=":6100 does not answer like a Confman node"):
+    with pytest.raises(FaultRefusedError, match=":6100 does not answer like a node of the cluster"):
         injector.preview(KILL, A)
     assert control.did == []
 

@@ -171,13 +171,16 @@ BAD: dict[str, Bad] = {
 """By what it is."""
 
 
-def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port: Port, server: Server) -> None:
+def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, monkeypatch):
+    # neither being late nor flooding may depend on how fast this machine is
+    monkeypatch.setattr("confman_tui.load.workers.master.LATE_S", DEADLINE_S)
+    monkeypatch.setattr("confman_tui.load.workers.worker_record._MESSAGES_PER_S", 60)
     with port.joined(len(BAD) + 1) as fakes:
         port.engine.set_targets(server.url, (server.url,))
         samples: list[SecondSample] = []
         book = Book()
         # one user each, so that the local worker has one too
-        the_plan = replace(plan(users=len(BAD) + 2, seconds=2.0, wait_s=(0.001, 0.002)), workers=len(BAD) + 2)
+        the_plan = replace(plan(users=len(BAD) + 2, seconds=None, wait_s=(0.001, 0.002)), workers=len(BAD) + 2)
         memory = psutil.Process().memory_info().rss
         future = port.engine.run(the_plan, on_sample=samples.append, observer=book)
         wait_until(lambda: all(fake.began for fake in fakes))
@@ -190,7 +193,8 @@ def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port: Port, serve
         for fake in fakes[:-1]:
             fake.wait_received("quit")
         # the flooding worker may lose its connection before it receives anything
-        wait_until(lambda: any(flooder.name in one for one in port.troubles))
+        wait_until(lambda: any(flooder.name in one for one in port.troubles) and bool(book.ends))
+        port.engine.stop_run()
         outcome = future.result(DEADLINE_S)
         assert psutil.Process().memory_info().rss - memory < 64 * MB
         assert outcome.requests == len(book.ends) == server.control()["put"] > 0

@@ -38,10 +38,10 @@ def test_by_label_as_text(labelled: Path, capsys: pytest.CaptureFixture[str]) ->
     assert compare(labelled, "before the fix..after") == 0
     out, err = capsys.readouterr()
     assert err == ""
-    assert out.startswith("old: before the fix, 5 runs from ")
+    assert "\nold: before the fix, 5 runs from " in out
     row = next(line for line in out.splitlines() if line.startswith("p99 ms"))
     assert row.endswith("worse")
-    assert "write-10u: worse: p99 +" in out
+    assert out.startswith("write-10u: worse: p99 +")
     assert max(map(len, out.splitlines())) <= 100
     assert compare(labelled, "before the fix", "after") == 0
     assert capsys.readouterr().out == out
@@ -81,7 +81,7 @@ def test_as_markdown_in_which_labels_are_no_markup(tmp_path: Path, capsys: pytes
     assert "### write-10u" in out
     assert "| metric | old | new |" in out
     assert "<script>" not in out
-    assert "&lt;script&gt;\\|\\*x\\*" in out
+    assert "&#60;script&#62;&#124;&#42;x&#42;" in out
     assert compare(tmp_path, "<script>|*x*..after", "--markdown", "--json") == 2
 
 

@@ -16,6 +16,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.load.histogram import LatencyCounts, encode
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import NotComparableError, RunComparison, Verdict
+from confman_tui.results.comparison.table import comparison_text
 from confman_tui.results.comparison.words import summary
 from confman_tui.results.statistics.repeats import combined
 from confman_tui.results.store.manifest import Cluster, Watch
@@ -66,7 +67,8 @@ def test_two_runs_say_by_how_much_and_that_they_are_too_few(tmp_path: Path) -> N
     found = compare_runs(runs(tmp_path, "old", range(1)), runs(tmp_path, "new", range(1, 2), slower=1.5))
     assert set(verdicts(found).values()) == {"too few runs to say"}
     assert "1 run against 1 run: most changes can't be distinguished from chance" in found.notes[0]
-    assert summary(found) == "write-10u: too few runs to say"
+    assert summary(found).startswith("write-10u: throughput ")
+    assert comparison_text([found]).count("too few runs") == 1
 
 
 def test_repeats_of_one_run_are_as_many_values(tmp_path: Path) -> None:
@@ -102,8 +104,8 @@ def test_repeats_of_one_run_are_as_many_values(tmp_path: Path) -> None:
         ({"machine": msgspec.structs.replace(MACHINE, model="Another")}, "machine's processor: A processor against"),
         ({"machine": msgspec.structs.replace(MACHINE, kernel="Linux 6.13")}, "machine's kernel"),
         ({"machine": msgspec.structs.replace(MACHINE, memory_bytes=2**33)}, "machine's memory: 16.0 against 8.0 GiB"),
-        ({"cluster": Cluster(nodes=NODES, demo=False)}, "cluster: the demo cluster against a Confman cluster"),
-        ({"cluster": Cluster(nodes=NODES, demo=True, server_version="2")}, "Confman's version: 1 against 2"),
+        ({"cluster": Cluster(nodes=NODES, demo=False)}, "cluster: the demo cluster against a cluster of Confman"),
+        ({"cluster": Cluster(nodes=NODES, demo=True, server_version="2")}, "the nodes' version: 1 against 2"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )

@@ -80,7 +80,7 @@ _KEYS = {
     "watch": "poll_ms poll_alert_ms probe polls probe_writes alert_s scrapes",
     "node_metrics": (
         "node since until to_candidate to_leader to_follower pre_votes heartbeats appends applies flushes "
-        "deleted_bytes restarts"
+        "deleted_bytes restarts slow_applies pending"
     ),
     "node_metrics.heartbeats": "count total_ms slowest_over_ms slowest_at_most_ms mean_ms",
     "returns": (

@@ -21,7 +21,7 @@ from tests.support.result_samples import election, result
 def test_a_run_in_short(tmp_path: Path) -> None:
     text = markdown([report_of(data_of(keep(tmp_path, "one", label="before the fix")))])
     assert text.startswith("## write-10u (before the fix)\n\n**✅ passed: ")
-    for words in ("| Without writes | ⚠️ **2.34 s** |", "| p99 |", "### Elections", "### Verification", "req/s"):
+    for words in ("| Without writes | ⚠️ **2.34 s** |", "| p99 |", "### Elections", "### Writes, read", "req/s"):
         assert words in text
     assert len(text.encode()) < 10_000
 
@@ -30,8 +30,8 @@ def test_a_report_says_why_a_leader_was_replaced() -> None:
     late = election(fault=None, cause=ElectionCause.SPURIOUS, evidence="it answered all 12 polls")
     text = markdown([report_of(RunData("one", result=replace(result(), elections=(late,))))])
     assert "1 election (spurious)" in text
-    assert "| spurious | 127.0.0.1:6200 |" in text
-    assert "Spurious: it answered all 12 polls." in text
+    assert "| spurious, 127.0.0.1:6100 | 127.0.0.1:6200 |" in text
+    assert "spurious: it answered all 12 polls" in text
 
 
 def test_ten_thousand_elections_fit() -> None:

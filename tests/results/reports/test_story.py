@@ -91,8 +91,8 @@ def test_no_line_leads_over_a_second_without_success_or_a_long_one(minute: Timel
     story = story_of(Timeline(tuple(rows)), (), (), ())
     assert story is not None
     at = [(round(point[0], 1), point[1]) for point in throughput(story).lines[0].points if point is not None]
-    assert [second for second, _ in at] == [0.5, 1.5, 2, 2, 2.5, 3, 3, 3.5, 4, 4, 6, 8, 8, 8.5]
-    assert len({y for _, y in at[3:6]}) == len({y for _, y in at[9:12]}) == 1
+    assert [second for second, _ in at] == [0, 0.5, 1.5, 2, 2, 2.5, 3, 3, 3.5, 4, 4, 6, 8, 8, 8.5, 9]
+    assert len({y for _, y in at[4:7]}) == len({y for _, y in at[10:13]}) == 1
 
 
 def test_no_row_no_story() -> None:

@@ -33,16 +33,18 @@ def test_the_table_of_a_series() -> None:
         "write-10u           1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630    1,000",
         "  refused                   8 (0.60 %)",
         "  503 no leader             4 (0.30 %)",
-        "read-10u            7,965            0    531    0.51    81.2     110   1,630    1,000",
+        "read-10u            7,965            0  531.0    0.51    81.2     110   1,630    1,000",
         "write-10u: after a redirect: 3 requests",
         "read-10u: after a redirect: 3 requests",
-        "peak read throughput: 531 req/s (read-10u: 10 users without pauses)",
+        "peak read throughput: 531.0 req/s (read-10u: 10 users without pauses)",
         "peak write throughput: 88.0 req/s (write-10u: 10 users with pauses of 50 to 100 ms)",
         "no ratio of reads to writes: no scenarios that only read and only write ran with as many users and",
         "    the same pauses (read-10u and write-stress-10u do)",
         "writes: ok: 1,320 acknowledged, 1,320 read back, 0 lost, 0 stale, 0 phantom, 1 of 4 unknown present",
-        "elections:",
-        "  write-10u: kill, term 6 to 7, 127.0.0.1:6200 led after 1.43 s, 1.62 ± 0.02 s without writes",
+        "elections: 1",
+        "  write-10u, 4.98 s: no write for 1.62 ± 0.02 s; kill 127.0.0.1:6100 (drill)",
+        "  write-10u, 5.12 s: 127.0.0.1:6100 lost as leader",
+        "  write-10u, 6.43 s: 127.0.0.1:6200 elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (drill)",
         "",
         "req/s and times: successful requests only; entries: what the cluster held before the scenario",
     ]
@@ -58,7 +60,7 @@ def test_a_scenario_without_any_success() -> None:
         **dict.fromkeys(("p50_us", "p95_us", "p99_us", "max_us")),
     )
     lines = results_table([result_samples.result(outcome=nothing, verification=None, elections=())]).splitlines()
-    assert lines[2].split() == ["write-10u", "3", "3", "(100", "%)", "0.00", "-", "-", "-", "-", "1,000"]
+    assert lines[2].split() == ["write-10u", "3", "3", "(100", "%)", "0.0", "-", "-", "-", "-", "1,000"]
     assert not any("peak" in line for line in lines)
     assert "elections: none" in lines
 
@@ -86,9 +88,9 @@ def test_peaks_of_like_with_like_have_a_ratio() -> None:
     suite leaves out of its peak."""
     lines = _peaks(_rates("write-10u", 0, 110), _rates("read-10u", 600, 0), _rates("write-stress-10u", 0, 120))
     assert lines == [
-        "peak read throughput: 600 req/s (read-10u: 10 users without pauses)",
-        "peak write throughput: 120 req/s (write-stress-10u: 10 users without pauses); without it, as the original "
-        "suite counts: 110 (write-10u: 10 users with pauses of 50 to 100 ms)",
+        "peak read throughput: 600.0 req/s (read-10u: 10 users without pauses)",
+        "peak write throughput: 120.0 req/s (write-stress-10u: 10 users without pauses); without it, as the original "
+        "suite counts: 110.0 (write-10u: 10 users with pauses of 50 to 100 ms)",
         "reads to writes, 10 users each, without pauses: 5.00 (read-10u to write-stress-10u)",
     ]
 
@@ -126,10 +128,8 @@ def test_a_stall_without_an_election_is_none() -> None:
     )
     lines = results_table([result_samples.result(elections=(stall,))]).splitlines()
     assert "elections: none" in lines
-    at = lines.index("leader lost for a while, without an election:")
-    assert lines[at + 1] == "  write-10u: term 1, 127.0.0.1:6100 led again after 0.96 s, 1.62 ± 0.02 s without writes"
-    both = results_table([result_samples.result(elections=(stall, result_samples.election()))]).splitlines()
-    assert both[both.index("elections:") + 1].startswith("  write-10u: kill, term 6 to 7, 127.0.0.1:6200 led after")
+    assert any(line.endswith("127.0.0.1:6100 leads again, still in term 1 after 0.96 s") for line in lines)
+    assert "elections: 1\n" in results_table([result_samples.result(elections=(stall, result_samples.election()))])
 
 
 def test_elections_are_counted_by_cause_and_say_what_speaks_for_it() -> None:
@@ -138,9 +138,9 @@ def test_elections_are_counted_by_cause_and_say_what_speaks_for_it() -> None:
     late = result_samples.election(fault=None, cause=ElectionCause.SPURIOUS, evidence=why)
     lines = results_table([result_samples.result(elections=(ours, late))]).splitlines()
     at = lines.index("elections: 1 injected, 1 spurious")
-    assert lines[at + 1].startswith("  write-10u: kill, term 6 to 7,")
-    assert lines[at + 2].startswith("  write-10u: term 6 to 7,")
-    assert lines[at + 3] == f"    spurious: {why}"
+    account = " ".join(" ".join(lines[at:]).split())
+    assert "elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (drill)" in account
+    assert f"elected in term 7 after 1.43 s; spurious: {why}" in account
 
 
 def test_tiers_stand_apart() -> None:
@@ -232,7 +232,7 @@ def test_returns_and_nodes_without_reads_are_named_where_there_were_any() -> Non
     found = result_samples.result(returns=(result_samples.node_return(),), availability=(*availability, quiet))
     lines = " ".join(results_table([found]).split())
     steps = "answers after 0.02 s, follows after 0.05 s, caught up after 0.11 s; writes at 62 % for 1.4 s"
-    assert f"nodes back: write-10u: 127.0.0.1:6100 (pause): {steps}" in lines
+    assert f"127.0.0.1:6100 back: {steps}" in lines
     assert "write-10u: 127.0.0.1:6100 served no reads for 5.2 s while others did (by polls)" in lines
     assert "127.0.0.1:6200 served" not in lines
     early = result_samples.result(returns=(result_samples.node_return(over=False, dip_s=None),))

@@ -60,14 +60,14 @@ async def test_two_runs_side_by_side(sizes: list[tuple[int, int]], tmp_path: Pat
             await board.drawn()
             text = whole_text(board)
             assert text.index("16:00") < text.index("16:01"), "the older one is the old one, however they were marked"
-            for words in ("throughput", "p99 ms", "too few runs to say", "old  kill :6100", "new  kill :6100"):
+            for words in ("throughput", "p99 ms", "too few runs to judge", "old: kill :6100", "new: kill :6100"):
                 assert words in text
             if size[0] >= 120:
-                for words in ("latency at each percentile", "requests per class of latency", "p99", "▄ new"):
+                for words in ("latency by percentile", "latency histogram", "p99", "▄ new"):
                     assert words in board.text()
             box = screen.query_one(Box)
             await at_the_end(board, box)
-            assert "░ lost" in board.text(), "its last line"
+            assert "░ leader lost" in board.text(), "its last line"
             await board.press("escape", "escape")
             assert board.at_home()
 
@@ -88,7 +88,7 @@ async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path: Path
         text = whole_text(board)
         assert "old: before, 4 runs" in text
         assert "new: after, 4 runs" in text
-        assert "✗ worse" in text
+        assert "worse: throughput -33.5 %" in text
 
 
 async def test_runs_that_are_not_comparable_are_marked_and_still_shown(tmp_path: Path) -> None:
@@ -96,7 +96,7 @@ async def test_runs_that_are_not_comparable_are_marked_and_still_shown(tmp_path:
     screen_runs.keep(tmp_path, screen_runs.result(started=START + 60), users=50)
     async with open_screen(tmp_path) as board:
         await compared(board)
-        assert "▲ not comparable: users: 10 against 50" in board.text()
+        assert "▲ NOT COMPARABLE, compared all the same: users: 10 against 50" in board.text()
         assert "throughput" in board.text()
         await board.press("escape", "escape")
         drill = next(event for event in screen_story.drill(START, rounds=3) if isinstance(event, DrillEnded))

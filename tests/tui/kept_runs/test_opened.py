@@ -99,7 +99,7 @@ async def test_a_run_that_was_broken_off_shows_what_there_is(tmp_path: Path) -> 
         screen = await open_first(board)
         assert isinstance(screen, OpenedScenario)
         text = board.text()
-        assert "not recorded to its end" in text
+        assert "Without figures: broken off" in text
         assert text.count("█") > 20, "its requests up to then"
 
 
@@ -129,7 +129,7 @@ async def test_a_drill_and_a_series_open_as_they_end(tmp_path: Path) -> None:
     screen_runs.keep_drill(tmp_path / "drill", drill)
     async with open_screen(tmp_path / "drill") as board:
         assert isinstance(await open_first(board), OpenedDrill)
-        assert "3 rounds: longest without writes 1.62 s, 0 lost" in board.text()
+        assert "rounds judged, 1.62 s without writes" in board.text()
         assert "p replay · o report" in board.text()
     screen_runs.keep_series(tmp_path / "series", result_samples.user_series({1: 1500.0, 10: 3000.0, 50: 3100.0}))
     async with open_screen(tmp_path / "series") as board:
