@@ -18,7 +18,7 @@ LINTERS = (
     "lint-imports",
     "mypy",
 )
-TESTS = ("pytest -q",)
+TESTS = ("pytest -q", "pytest -q -m 'heavy and not slow'")
 
 
 def run(check: str) -> int:

@@ -27,6 +27,8 @@ from tests.support.polls import poll_once
 from tests.support.stepped_loop import run_stepped
 from tests.support.waiting import DEADLINE_S
 
+pytestmark = pytest.mark.heavy
+
 LIMIT_S = 0.2
 GROWTH = 200 << 20
 """Bytes by which this process may grow over thousands of answers."""

@@ -29,6 +29,7 @@ def judged(replay: Replay) -> Election:
 # Recorded elections; this program does not know who caused them
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("poll_s", [0.05, 0.25])
 @pytest.mark.parametrize(
     ("name", "evidence"),

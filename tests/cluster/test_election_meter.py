@@ -28,6 +28,7 @@ def assert_without_writes(election: Election, gap: float, apart: float) -> None:
     assert election.write_uncertainty_s <= (2 * apart + 0.02 + 0.02) / 2
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("kind", "number"), TRIALS)
 @pytest.mark.parametrize("poll_s", [0.02, 0.1])
 def test_each_recorded_trial_gives_its_own_figures(kind: str, number: int, poll_s: float) -> None:
@@ -354,6 +355,7 @@ faults = st.builds(
 )
 
 
+@pytest.mark.heavy
 @settings(max_examples=200, deadline=None)
 @given(st.lists(st.one_of(facts, faults), max_size=40), st.booleans())
 def test_any_order_of_facts_and_faults_gives_consistent_elections(events: list[Fact | Fault], ordered: bool) -> None:

@@ -123,6 +123,7 @@ async def test_a_namespace_that_grows_without_an_end_is_not_kept(monkeypatch: py
             )
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
 async def test_compressed_answers_are_refused(ask: Ask) -> None:
     """One MB of gzip stands for a thousand: 0.85 GB were held for a while."""
@@ -131,6 +132,7 @@ async def test_compressed_answers_are_refused(ask: Ask) -> None:
             await ask(client, node.url)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
 def test_an_answer_has_an_end_in_time_however_regularly_its_bytes_come(ask: Ask) -> None:
     async def asked() -> None:
@@ -149,6 +151,7 @@ def test_an_answer_has_an_end_in_time_however_regularly_its_bytes_come(ask: Ask)
     run_stepped(asked())
 
 
+@pytest.mark.heavy
 async def test_single_bytes_as_fast_as_they_are_taken_end_in_time() -> None:
     async with hostile(flood(b"[", b" ")) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=0.2) as client:
         with pytest.raises(UnreachableError, match="no answer in time"):

@@ -70,6 +70,7 @@ async def present(client: ConfmanClient, watch: Watch, tier: str) -> bool:
     return owner_namespace(tier) in paths
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("same_folder", [True, False], ids=["by-the-file", "by-the-cluster"])
 async def test_the_second_program_refuses_and_names_the_first(
     demo: DemoCluster, tmp_path: Path, same_folder: bool

@@ -274,6 +274,7 @@ async def one_silent_one_well() -> None:
         assert sum(poll.kind is PollKind.ANSWER for poll in polls) > len(timeouts)
 
 
+@pytest.mark.heavy
 async def test_a_poll_given_up_in_the_moment_of_its_answer_leaves_the_next_ones_a_connection() -> None:
     chance = Random(1)
 
@@ -370,6 +371,7 @@ async def test_stop_is_final_and_start_is_idempotent() -> None:
         assert server.connections == 1
 
 
+@pytest.mark.heavy
 async def test_real_faults_show_in_the_first_poll_after_them(mortal: DemoCluster) -> None:
     """So a killed node shows within an interval, and a paused one within that and the deadline of a poll."""
     async with Watch(mortal.urls, poll_s=0.1) as watch:
@@ -404,6 +406,7 @@ async def test_real_faults_show_in_the_first_poll_after_them(mortal: DemoCluster
         assert watch.leader() == third
 
 
+@pytest.mark.heavy
 async def test_an_isolated_leader_shows_as_stale_and_the_next_one_leads(mortal: DemoCluster) -> None:
     async with Watch(mortal.urls, poll_s=0.05) as watch:
         everyone = {NodeState.LEADER, NodeState.FOLLOWER}

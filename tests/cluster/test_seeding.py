@@ -160,6 +160,7 @@ async def test_seeding_can_be_stopped_and_returns_the_written_keys(demo: DemoClu
         await removal.remove(client, watch.leader, names, ignore, stop)
 
 
+@pytest.mark.heavy
 async def test_seeding_and_cleaning_go_through_an_election(mortal: DemoCluster, go_on: asyncio.Event) -> None:
     async with watched_client(mortal.urls) as (client, watch):
         killed: list[str] = []

@@ -10,6 +10,8 @@ from confman_tui.cluster.recovery import rate_before
 from confman_tui.cluster.throughput_dip import dip_between
 from confman_tui.cluster.writes.ack_history import AckHistory
 
+pytestmark = pytest.mark.heavy
+
 AT = 1000.0
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -83,6 +84,7 @@ def check_step(before: ClusterView, after: ClusterView, facts: tuple[Fact, ...])
         assert {node for one, node in changes if one is kind} == entered
 
 
+@pytest.mark.heavy
 @given(st.lists(any_poll(), max_size=80) | any_run())
 @settings(max_examples=300, deadline=None)
 def test_any_polls_give_one_leader_at_most_and_each_change_once(polls: list[Poll]) -> None:
@@ -132,6 +134,7 @@ def test_any_polls_give_one_leader_at_most_and_each_change_once(polls: list[Poll
             assert machine.leader_term <= after.term
 
 
+@pytest.mark.heavy
 @given(st.lists(any_poll(), max_size=40) | any_run())
 @settings(max_examples=150, deadline=None)
 def test_a_doubled_answer_changes_nothing(polls: list[Poll]) -> None:
@@ -144,6 +147,7 @@ def test_a_doubled_answer_changes_nothing(polls: list[Poll]) -> None:
         assert twice.view(0) == before == machine.view(0)
 
 
+@pytest.mark.heavy
 @given(any_run(), st.lists(any_poll(), min_size=1, max_size=5))
 @settings(max_examples=150, deadline=None)
 def test_a_single_late_answer_changes_nothing(polls: list[Poll], late: list[Poll]) -> None:

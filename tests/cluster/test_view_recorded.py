@@ -120,6 +120,7 @@ def run(polls: list[Poll]) -> tuple[ViewMachine, list[Fact]]:
     return machine, facts
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("every_s", [0.02, 0.1])
 @pytest.mark.parametrize("name", EXPECTED)
 def test_each_change_of_a_recorded_timeline_is_reported_once_and_in_time(name: str, every_s: float) -> None:
@@ -166,6 +167,7 @@ def test_facts_come_in_the_order_of_an_election(name: str) -> None:
 TRIALS = [pytest.param(trial, id=f"{kind}-{trial['trial']}") for kind in ("kill", "pause") for trial in trials(kind)]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("every_s", [0.02, 0.1])
 @pytest.mark.parametrize("trial", TRIALS)
 def test_the_steps_of_each_recorded_election_are_timed_right(trial: dict[str, Any], every_s: float) -> None:

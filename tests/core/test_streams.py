@@ -34,6 +34,7 @@ write_result("━━── ±0.5 µs … \\udc80 ä 語")
 """
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("encoding", ["ascii", "latin-1", "utf-8"])
 def test_tables_and_bars_are_printed_in_any_encoding(encoding: str, tmp_path: Path) -> None:
     printed = subprocess.run(

@@ -82,6 +82,7 @@ def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(tm
         wait_for(lambda: keys_at(away) == {*keys, "later"}, "it has caught up")
 
 
+@pytest.mark.heavy
 def test_a_snapshot_that_is_damaged_on_the_leaders_disk_is_written_anew(tmp_path: Path) -> None:
     with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=30, data_dir=tmp_path) as cluster:
         wait_agreed(cluster)
@@ -119,6 +120,7 @@ def test_a_damaged_majority_is_one_sentence(tmp_path: Path) -> None:
         cluster.wait_ready(DEADLINE_S)
 
 
+@pytest.mark.heavy
 def test_a_node_that_died_by_itself_is_reported_and_revived() -> None:
     with DemoCluster(2, ports="auto", election_timeout_ms=FAST) as cluster:
         wait_agreed(cluster)
@@ -174,6 +176,7 @@ def test_a_folder_whose_lock_leads_elsewhere_is_refused(tmp_path: Path) -> None:
     assert precious.read_text() == "mine"
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("option", ["--demo-data", "--output-dir"])
 def test_a_path_that_is_too_long_is_one_sentence(tmp_path: Path, option: str) -> None:
     ended = run([*HEADLESS_DEMO, "--scenario", "read-1u", option, "d" * 300], tmp_path)

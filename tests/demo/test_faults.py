@@ -271,6 +271,7 @@ def test_one_node_leads_alone() -> None:
         assert ask(url, "GET", PATH + "k").status == 200
 
 
+@pytest.mark.heavy
 def test_five_nodes_bear_the_loss_of_two_but_not_of_three() -> None:
     with DemoCluster(nodes=5, ports="auto", election_timeout_ms=ELECTION_MS) as cluster:
         leader = wait_agreed(cluster)

@@ -65,6 +65,7 @@ def test_with_sigkill_of_the_program_nothing_survives_not_even_a_paused_node(tmp
     wait_for(lambda: list(tmp_path.iterdir()) == [], "the folder removed")
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("end", ["", "raise RuntimeError('a defect')", "cluster.stop(); cluster.stop()"])
 def test_a_program_that_ends_leaves_nothing(tmp_path: Path, end: str) -> None:
     program, described = started(end, tmp_path)
@@ -82,6 +83,7 @@ sys.exit(run_foreground(DemoCluster(1, "auto", election_timeout_ms=(200, 400)), 
 """
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
 def test_foreground_says_how_to_use_it_and_ends_in_order(tmp_path: Path, number: signal.Signals) -> None:
     program = subprocess.Popen(
@@ -181,6 +183,7 @@ def test_without_etcd_one_sentence_says_how_to_get_it(tmp_path: Path, monkeypatc
         EtcdCluster(program=Path("here"))
 
 
+@pytest.mark.heavy
 def test_kept_data_comes_back_on_other_ports(tmp_path: Path) -> None:
     path = "/api/v1/namespaces/kept/config/k"
     folder = tmp_path / "a folder" / ("long-" * 20)  # longer than a socket's path may be
@@ -241,6 +244,7 @@ def test_sweep_spares_folders_in_use_and_of_living_programs(tmp_path: Path, monk
     used.close()
 
 
+@pytest.mark.heavy
 def test_a_port_taken_in_the_last_moment_is_the_same_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
     with DemoCluster(nodes=1, ports="auto") as first:
         assert first.wait_ready(DEADLINE_S)
@@ -258,6 +262,7 @@ def test_the_supervisor_loads_no_server_and_no_raft() -> None:
     assert not {"starlette", "uvicorn", "uvloop", "pysyncobj"} & set(modules)
 
 
+@pytest.mark.heavy
 def test_faults_from_many_threads_and_a_stop_among_them() -> None:
     cluster = DemoCluster(ports="auto", election_timeout_ms=(200, 400))
     cluster.start()

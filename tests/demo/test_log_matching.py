@@ -53,6 +53,7 @@ def common(leader: list[Entry], follower: list[Entry]) -> int:
     return same
 
 
+@pytest.mark.heavy
 @given(both=logs(), data=st.data())
 @settings(max_examples=400, deadline=None)
 def test_any_messages_in_any_order_never_cost_a_matching_entry(

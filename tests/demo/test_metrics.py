@@ -75,6 +75,7 @@ def test_a_round_lasts_until_a_majority_has_answered(monkeypatch: pytest.MonkeyP
     assert totals.appends.total_ms == pytest.approx(2 + 40 + 100)
 
 
+@pytest.mark.heavy
 def test_a_cluster_reports_its_elections_heartbeats_and_flushes(tmp_path: Path) -> None:
     with DemoCluster(ports="auto", fsync=True) as cluster:
         leader = wait_agreed(cluster)

@@ -78,6 +78,7 @@ def test_all_killed_at_once_again_and_again_during_compaction(tmp_path: Path) ->
         assert lost(cluster.urls, acknowledged) == {}
 
 
+@pytest.mark.heavy
 def test_versions_and_creation_times_survive_compaction_and_restart() -> None:
     base = "/api/v1/namespaces/kept"
     with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=20) as cluster:
@@ -117,6 +118,7 @@ def test_a_kill_between_snapshot_and_shortened_journal_costs_nothing(tmp_path: P
         assert len(ask(url, "GET", "/api/v1/namespaces/cut/config").json) == 30
 
 
+@pytest.mark.heavy
 def test_a_node_that_was_away_gets_a_snapshot_and_the_rest() -> None:
     with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=SOON_COMPACTED) as cluster:
         leader = wait_agreed(cluster)

@@ -201,6 +201,7 @@ def test_readers_are_spread_over_the_ready_nodes(engine: Engine, server: Server)
         assert min(outcome.per_node.values()) > 0.3 * outcome.requests
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("reads", "read", "written"),
     [
@@ -406,6 +407,7 @@ def test_a_folder_that_is_a_file_is_reported(engine: Engine, server: Server, tmp
     assert outcome.requests > 0
 
 
+@pytest.mark.heavy
 def test_repeated_runs_leak_nothing(server: Server) -> None:
     server.seed(list(KEYS))
     script = f"""
@@ -448,6 +450,7 @@ print(json.dumps([warm, hot, grown, process.num_threads()]))
     assert threads == 1
 
 
+@pytest.mark.heavy
 def test_nothing_is_written_to_stderr_and_signals_are_as_before(server: Server, tmp_path: Path) -> None:
     script = f"""
 import os, signal, sys, threading

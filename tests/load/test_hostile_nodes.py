@@ -277,6 +277,7 @@ def test_endless_answers_are_not_read_to_the_end(
         assert node.sent_bytes < outcome.requests * 8_000_000
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("encoding", ["identity", "gzip", "gzip, gzip", "br"])
 def test_compressed_answers_were_not_asked_for_and_are_not_decompressed(engine: Engine, encoding: str) -> None:
     bomb = gzip.compress(b"0" * 50_000_000)

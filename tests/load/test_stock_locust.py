@@ -17,6 +17,8 @@ from tests.support.hostile_servers import HostileServer, http
 from tests.support.load_runs import API_KEY, KEYS, NAMESPACES
 from tests.support.waiting import DEADLINE_S, wait_for
 
+pytestmark = pytest.mark.heavy
+
 USERS = Path(confman_tui.load.__file__).parent / "users.py"
 
 

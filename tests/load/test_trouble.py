@@ -22,6 +22,7 @@ class Listener(Book):
         self.troubles.append(what)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("workers", [0, 1])
 @pytest.mark.parametrize(("write_share", "target"), [(1.0, Target.LEADER), (0.0, Target.ANY)])
 def test_a_failed_request_is_reported_but_not_each(
@@ -36,6 +37,7 @@ def test_a_failed_request_is_reported_but_not_each(
     assert len(listener.troubles) < outcome.failures, "at most one each 50 ms, of twenty users who try again and again"
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("workers", [0, 1])
 def test_a_request_without_an_answer_is_reported_while_it_waits(engine: Engine, server: Server, workers: int) -> None:
     server.control(delay_s=LATE_FIRST_WRITE_S + 0.5)

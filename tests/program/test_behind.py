@@ -16,6 +16,8 @@ from tests.support.program import StartedProgram
 from tests.support.three_servers import PutRule, Trio
 from tests.support.waiting import wait_for
 
+pytestmark = pytest.mark.heavy
+
 FALLS_BEHIND_AT = 10
 """The number of the run's write after which node 2 knows no leader; from then on it lacks what is written."""
 

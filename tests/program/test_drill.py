@@ -22,6 +22,8 @@ from tests.support.program import StartedProgram
 from tests.support.ready_cluster import ready_cluster
 from tests.support.waiting import wait_for
 
+pytestmark = pytest.mark.heavy
+
 PROBE_S = 0.1
 """The probe's interval."""
 

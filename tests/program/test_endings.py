@@ -15,6 +15,8 @@ from tests.support.kept_files import contents
 from tests.support.keys import ADMIN, READER
 from tests.support.program import HEADLESS_DEMO, SUITE, StartedProgram
 
+pytestmark = pytest.mark.heavy
+
 
 @pytest.fixture
 def home(tmp_path: Path) -> Path:

@@ -18,6 +18,8 @@ from tests.support.program import HEADLESS_DEMO, StartedProgram, run
 from tests.support.ready_cluster import ready_cluster
 from tests.support.waiting import wait_for
 
+pytestmark = pytest.mark.heavy
+
 SCHEDULE = (
     "pause follower @500ms for 500ms; kill leader @1.5s for 1.5s; slow follower by 100ms @3.5s for 500ms; "
     "mute node:2 @4.5s for 500ms; isolate leader @6s"

@@ -16,6 +16,8 @@ from confman_tui.core import errors
 from tests.support.confman_server import Server
 from tests.support.program import run
 
+pytestmark = pytest.mark.heavy
+
 ATTEMPTS = 5
 """Runs at most, where other processes disturb one."""
 

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from tests.support import screen_runs, screen_story
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import wait_for
+
+pytestmark = pytest.mark.heavy
 
 ENTERED_ALTERNATE_SCREEN = b"\x1b[?1049h"
 START = screen_story.START

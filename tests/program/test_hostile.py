@@ -12,6 +12,8 @@ from tests.support.lying_servers import LyingCluster, Whole
 from tests.support.program import run
 from tests.support.three_servers import Node
 
+pytestmark = pytest.mark.heavy
+
 
 def _unchanged(*_: object) -> None:
     """All writes are as they should be."""

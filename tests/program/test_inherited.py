@@ -5,7 +5,11 @@ from __future__ import annotations
 import signal
 from pathlib import Path
 
+import pytest
+
 from tests.support.program import HEADLESS_DEMO, StartedProgram
+
+pytestmark = pytest.mark.heavy
 
 FOR_OTHERS = {
     **dict.fromkeys(("LOCUST_PLAYWRIGHT", "LOCUST_USERS", "GEVENT_LOOP", "WEB_CONCURRENCY", "TZ"), "nonsense"),

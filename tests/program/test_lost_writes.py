@@ -14,6 +14,8 @@ from tests.support.program import run
 from tests.support.three_servers import Trio
 from tests.support.verdict_views import said_by_all
 
+pytestmark = pytest.mark.heavy
+
 EVERY = 3
 """Each third write of the run is one to lie about, until there is no lie left."""
 SEEDED = 100

@@ -15,6 +15,8 @@ from tests.support.keys import ADMIN
 from tests.support.program import PROGRAM, StartedProgram, environment
 from tests.support.waiting import DEADLINE_S
 
+pytestmark = pytest.mark.heavy
+
 HEADERS = {"X-Api-Key": ADMIN}
 
 

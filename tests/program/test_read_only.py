@@ -11,6 +11,8 @@ from tests.support.lying_servers import LyingCluster
 from tests.support.program import run
 from tests.support.recording_servers import Recording
 
+pytestmark = pytest.mark.heavy
+
 
 def test_nothing_but_reads_reaches_the_cluster(tmp_path: Path) -> None:
     servers = Recording()

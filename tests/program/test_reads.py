@@ -15,6 +15,8 @@ from confman_tui.demo.supervisor import DemoCluster
 from tests.support.program import run
 from tests.support.ready_cluster import ready_cluster
 
+pytestmark = pytest.mark.heavy
+
 PORTS = ("first", "leader", "last")
 
 

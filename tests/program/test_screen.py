@@ -14,6 +14,8 @@ from tests.support.running_timeline import seconds_of
 from tests.support.terminal import SCREEN_DEMO, TerminalProgram
 from tests.support.waiting import wait_for
 
+pytestmark = pytest.mark.heavy
+
 SEEDED = 100
 """Keys of the small tier."""
 

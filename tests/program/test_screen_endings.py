@@ -19,6 +19,8 @@ from tests.support.confman_server import Server
 from tests.support.terminal import SCREEN_DEMO, TerminalProgram
 from tests.support.waiting import wait_for
 
+pytestmark = pytest.mark.heavy
+
 POLLING = "confman_tui.cluster.observer.process"
 WORKER = "confman_tui.load.workers.local_worker"
 

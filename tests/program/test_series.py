@@ -34,6 +34,8 @@ from tests.support.keys import ADMIN
 from tests.support.program import StartedProgram, run
 from tests.support.session_events import RecordedEvents, settings_for
 
+pytestmark = pytest.mark.heavy
+
 
 @pytest.fixture
 def server() -> Iterator[Server]:

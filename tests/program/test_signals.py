@@ -21,6 +21,8 @@ from tests.support.stalling_cluster import StallingCluster, all_but_health, ever
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import DEADLINE_S, wait_for
 
+pytestmark = pytest.mark.heavy
+
 HOUR = ["--wait", "1h", "--request-timeout", "120s"]
 
 STUCK = """

@@ -19,6 +19,8 @@ from tests.support.program import run
 from tests.support.session_events import RecordedEvents, settings_for
 from tests.support.verdict_views import said_by_all
 
+pytestmark = pytest.mark.heavy
+
 ABORT = "write.max[1s]<1us abort"
 
 

@@ -91,6 +91,7 @@ def test_insecure_is_stated(cluster: TlsCluster, tmp_path: Path) -> None:
     assert document["scenarios"][0]["failures"] == 0
 
 
+@pytest.mark.heavy
 def test_a_certificate_of_an_unknown_ca_ends_the_program_with_one_sentence(cluster: TlsCluster, tmp_path: Path) -> None:
     other = Authority(tmp_path, "other")
     ended = run([*RUN, *cluster.flags], tmp_path, SSL_CERT_FILE=str(other.file))

@@ -6,6 +6,8 @@ import re
 import signal
 from urllib.request import urlopen
 
+import pytest
+
 from confman_tui.session.event_reader import EventsReader
 from confman_tui.session.events import ElectionMeasured
 from tests.support.counting_cluster import CountingCluster
@@ -13,6 +15,7 @@ from tests.support.program import StartedProgram, run
 from tests.support.waiting import until
 
 
+@pytest.mark.heavy
 async def test_an_election_is_told_and_only_polls_are_sent(tmp_path):
     async with CountingCluster() as cluster:
         arguments = ["watch", "--nodes", ",".join(cluster.urls), "--json", "--threshold", "elections.count<1"]
@@ -52,6 +55,7 @@ async def test_an_election_is_told_and_only_polls_are_sent(tmp_path):
     assert f"| {second.url.removeprefix('http://')} | 3 → 4 |" in report
 
 
+@pytest.mark.heavy
 async def test_it_ends_by_itself_with_the_verdict_on_its_thresholds(tmp_path):
     async with CountingCluster() as cluster:
         arguments = ["watch", "--nodes", ",".join(cluster.urls), "--headless", "--for", "100ms"]

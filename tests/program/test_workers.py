@@ -86,6 +86,7 @@ def test_every_acknowledged_write_of_the_workers_is_verified(tmp_path: Path) -> 
     assert not list((tmp_path / "state").rglob("workers-*"))
 
 
+@pytest.mark.heavy
 def test_workers_from_elsewhere_join_and_make_the_load_unless_they_are_of_another_version(tmp_path: Path) -> None:
     with Server() as server:
         master = StartedProgram(
@@ -175,6 +176,7 @@ def encryption_less_master() -> Iterator[str]:
         context.term()
 
 
+@pytest.mark.heavy
 def test_a_worker_without_a_master_gives_up(tmp_path: Path) -> None:
     done = run_program(
         ["worker", "--master", "127.0.0.1:1", "--wait", "1s"], tmp_path, CONFMAN_BENCH_WORKER_TOKEN=TOKEN
@@ -251,6 +253,7 @@ def test_signals_leave_no_worker(moment: str, tmp_path: Path) -> None:
                 started.process.kill()
 
 
+@pytest.mark.heavy
 def test_no_worker_outlives_a_killed_program(tmp_path: Path) -> None:
     """Its own workers and one from elsewhere, in the middle of a run; as in CI, where the worker may be there first."""
     with Server() as server:
@@ -309,6 +312,7 @@ def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not
         assert row["requests"] == written(server) > 0, "the other worker's"
 
 
+@pytest.mark.heavy
 async def test_the_cluster_is_shown_even_if_the_workers_do_not_join(tmp_path: Path) -> None:
     recorded = RecordedEvents()
     with Server() as server:

@@ -66,6 +66,7 @@ def test_one_sentence_and_exit_2(arguments: list[str], named: list[str], run_her
         assert word in sentence
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("arguments", [["--tier", "huge"], ["--headless", "--host", "127.0.0.1:6100"]], ids=" ".join)
 def test_a_program_that_is_started_so_says_no_more(arguments: list[str], tmp_path: Path) -> None:
     """One that the command line refuses, and one that a front end does."""
@@ -74,6 +75,7 @@ def test_a_program_that_is_started_so_says_no_more(arguments: list[str], tmp_pat
     assert (ended.returncode, ended.stdout) == (2, "")
 
 
+@pytest.mark.heavy
 def test_a_settings_file_that_can_not_be_one(tmp_path: Path) -> None:
     """None of them makes it wait, nor run out of stack."""
     file = tmp_path / "config" / "confman-tui" / "config.toml"
@@ -95,6 +97,7 @@ def test_a_settings_file_that_can_not_be_one(tmp_path: Path) -> None:
     refused("File name too long", tmp_path / ("x" * 300))
 
 
+@pytest.mark.heavy
 def test_a_folder_of_its_own_that_can_not_be_made(node: DemoCluster, tmp_path: Path) -> None:
     folder = tmp_path / ("x" * 300)
     ended = run(["--headless", "--nodes", node.urls[0]], tmp_path, XDG_STATE_HOME=str(folder))
@@ -119,12 +122,14 @@ def test_a_terminal_that_can_not_show_a_screen(given: dict[str, Any], named: str
         screen.end()
 
 
+@pytest.mark.heavy
 def test_a_name_that_does_not_resolve(tmp_path: Path) -> None:
     ended = run(["--headless", "--nodes", "http://no-such-host.invalid:6100"], tmp_path)
     assert "no-such-host.invalid" in sentence_of(ended.stderr)
     assert ended.returncode == 2
 
 
+@pytest.mark.heavy
 def test_an_output_folder_that_is_a_file(tmp_path: Path) -> None:
     (tmp_path / "taken").write_text("mine")
     ended = run(["--headless", "--output-dir", "taken"], tmp_path)
@@ -133,6 +138,7 @@ def test_an_output_folder_that_is_a_file(tmp_path: Path) -> None:
     assert (tmp_path / "taken").read_text() == "mine"
 
 
+@pytest.mark.heavy
 def test_an_output_folder_that_is_read_only(tmp_path: Path) -> None:
     """/proc takes no files, not even root's."""
     ended = run(["--headless", "--output-dir", "/proc/confman"], tmp_path)
@@ -166,6 +172,7 @@ def test_a_terminal_in_but_a_pipe_out(tmp_path: Path) -> None:
     assert ended.returncode == 2
 
 
+@pytest.mark.heavy
 def test_no_cluster_is_exit_3_and_lists_the_tried_addresses(tmp_path: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
@@ -177,6 +184,7 @@ def test_no_cluster_is_exit_3_and_lists_the_tried_addresses(tmp_path: Path) -> N
     assert "refused" in last
 
 
+@pytest.mark.heavy
 def test_a_port_that_the_demo_needs_is_taken(tmp_path: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
@@ -207,6 +215,7 @@ class _OtherServer(http.server.BaseHTTPRequestHandler):
         pass
 
 
+@pytest.mark.heavy
 def test_a_node_that_is_no_confman(tmp_path: Path) -> None:
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), _OtherServer) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
@@ -222,6 +231,7 @@ def test_a_node_that_is_no_confman(tmp_path: Path) -> None:
     assert "\x1b" not in ended.stderr
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("table", "named"),
     [

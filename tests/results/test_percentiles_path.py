@@ -18,7 +18,8 @@ from confman_tui.load.workers import messages
 from confman_tui.load.workers.merge import SecondsMerger
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.formatting import milliseconds
-from confman_tui.results.graphs.of_latency import Latencies, histogram_graph
+from confman_tui.results.graphs.of_latency import histogram_graph
+from confman_tui.results.latencies import Latencies
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 

@@ -33,6 +33,8 @@ from tests.support.ready_cluster import ready_cluster
 from tests.support.session_events import RecordedEvents, settings_for
 from tests.support.waiting import DEADLINE_S
 
+pytestmark = pytest.mark.heavy
+
 
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[DemoCluster]:

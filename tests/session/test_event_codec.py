@@ -42,6 +42,7 @@ def test_every_event_is_known() -> None:
     assert len(EVENT_TYPES) == len(get_args(Event))
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("kind", get_args(Event), ids=lambda kind: kind.__name__)
 def test_every_event_comes_back(kind: type[Event]) -> None:
     """Whatever its fields hold; an event or a field whose type the codec does not know fails here."""

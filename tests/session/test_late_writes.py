@@ -7,6 +7,8 @@ import csv
 import json
 from pathlib import Path
 
+import pytest
+
 from confman_tui.cli import make_demo
 from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import EXIT_LOST, EXIT_UNJUDGED
@@ -24,6 +26,8 @@ from confman_tui.session.session import Session
 from tests.support.lying_servers import LyingCluster, Whole, WritesOfTheRun
 from tests.support.session_events import RecordedEvents, settings_for
 from tests.support.three_servers import Trio
+
+pytestmark = pytest.mark.heavy
 
 REFUSED_AT = 2
 """The number of the run's write that is refused."""

@@ -8,6 +8,8 @@ import json
 from itertools import pairwise
 from pathlib import Path
 
+import pytest
+
 from confman_tui.cli import make_demo
 from confman_tui.session import changes
 from confman_tui.session.events import Level, NoticeGiven, RateChanged, SampleRecorded, ScenarioStarted
@@ -16,6 +18,8 @@ from confman_tui.session.session import Session
 from confman_tui.settings import Settings, resolve
 from tests.support.confman_server import Server
 from tests.support.session_events import RecordedEvents
+
+pytestmark = pytest.mark.heavy
 
 
 def settings_for(url: str, home: Path, **flags: str) -> Settings:

@@ -70,6 +70,7 @@ def test_a_runs_payload_is_what_it_writes_or_else_what_it_reads(write_share: flo
     assert planned(run, 20)["payload_bytes"] == size
 
 
+@pytest.mark.heavy
 async def test_each_of_repeated_runs_is_kept_and_the_latest_stands_at_the_top(tmp_path: Path) -> None:
     flags = (SHORT, ("repeat", "2"), ("label", f"with {ADMIN}"))
     async with opened(tmp_path, *flags) as (session, recorded):
@@ -132,6 +133,7 @@ def assert_every_event(run: StoredRun, shown: list[Event]) -> None:
     assert reader.started <= kept[0][0]
 
 
+@pytest.mark.heavy
 async def test_a_series_a_sweep_and_each_of_their_steps_are_kept(tmp_path: Path) -> None:
     async with opened(tmp_path, ("users", "1,2"), ("step", "300ms"), ("warmup", "0")) as (session, _):
         await run_series(session, ["write-1u"])
@@ -168,6 +170,7 @@ async def test_a_series_a_sweep_and_each_of_their_steps_are_kept(tmp_path: Path)
     assert "small-write-1u_summary.json" not in names, "an ordinary run's"
 
 
+@pytest.mark.heavy
 async def test_a_run_that_can_not_be_kept_is_reported_at_once_and_still_runs(tmp_path: Path) -> None:
     """Its files stand in the output folder all the same."""
     (tmp_path / "results").mkdir()
@@ -185,6 +188,7 @@ async def test_a_run_that_can_not_be_kept_is_reported_at_once_and_still_runs(tmp
         assert (tmp_path / "results" / f"small-write-1u_{kind}").is_file()
 
 
+@pytest.mark.heavy
 async def test_a_disk_that_fills_up_in_the_middle_costs_the_run_nothing_else(tmp_path: Path) -> None:
     """A folder that is taken away stands for it: earlier runs are whole, and the figures are there."""
     async with opened(tmp_path, SHORT) as (session, recorded):
@@ -208,6 +212,7 @@ async def test_a_disk_that_fills_up_in_the_middle_costs_the_run_nothing_else(tmp
     assert {path.name: path.read_bytes() for path in folder.iterdir()} == before
 
 
+@pytest.mark.heavy
 async def test_a_run_that_breaks_down_is_marked(tmp_path: Path) -> None:
     """The engine refuses: the folder says that the run is not complete, and that nobody works on it any more."""
     async with opened(tmp_path, SHORT) as (session, recorded):

@@ -86,6 +86,7 @@ def ended(session: SessionThread) -> None:
     assert session.crash is None
 
 
+@pytest.mark.heavy
 def test_commands_go_there_and_events_come_back(home: Path) -> None:
     demo = ("--demo", "--demo-ports", "auto", "--demo-election-timeout", "300-600")
     before = psutil.Process().children(recursive=True)
@@ -110,6 +111,7 @@ def test_commands_go_there_and_events_come_back(home: Path) -> None:
     assert not psutil.wait_procs(family, timeout=DEADLINE_S)[1]
 
 
+@pytest.mark.heavy
 def test_scenarios_wait_for_the_data_and_for_one_another(home: Path, server: Server) -> None:
     server.control(delay_s=0.1)
     session, events = session_of(home, *of(server))
@@ -129,6 +131,7 @@ def test_scenarios_wait_for_the_data_and_for_one_another(home: Path, server: Ser
     assert not [event for event in seen if isinstance(event, DeferredRunDropped)]
 
 
+@pytest.mark.heavy
 def test_a_stop_first_drops_the_deferred_run_and_then_stops_the_seeding(home: Path, server: Server) -> None:
     session, events = session_of(home, *of(server), "--tier", "xlarge")
     session.start(events.put)
@@ -147,6 +150,7 @@ def test_a_stop_first_drops_the_deferred_run_and_then_stops_the_seeding(home: Pa
         ended(session)
 
 
+@pytest.mark.heavy
 def test_a_run_whose_verification_is_stopped_is_not_judged(home: Path) -> None:
     def late(trio: Trio, number: int, namespace: str, key: str, value: str) -> None:
         trio.delay(namespace, key, 600.0, 1, 2)
@@ -177,6 +181,7 @@ def test_a_run_whose_verification_is_stopped_is_not_judged(home: Path) -> None:
     assert "NOT JUDGED" in results_only(home / "results")
 
 
+@pytest.mark.heavy
 def test_the_demo_cluster_takes_the_place_of_a_search_that_goes_on(home: Path) -> None:
     nobody = ("--nodes", "http://127.0.0.1:1", "--host", "http://127.0.0.1:1", "--wait", "10m")
     session, events = session_of(home, *nobody, "--demo-ports", "auto", "--demo-election-timeout", "300-600")
@@ -192,6 +197,7 @@ def test_the_demo_cluster_takes_the_place_of_a_search_that_goes_on(home: Path) -
         ended(session)
 
 
+@pytest.mark.heavy
 def test_a_sweep_that_cannot_start_is_reported_once_and_the_data_can_be_restored(home: Path, server: Server) -> None:
     session, events = session_of(home, *of(server))
     session.start(events.put)
@@ -214,6 +220,7 @@ def test_a_sweep_that_cannot_start_is_reported_once_and_the_data_can_be_restored
         ended(session)
 
 
+@pytest.mark.heavy
 def test_much_data_is_seeded_only_after_a_yes(home: Path, server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(volume, "MOST_BYTES", 99 * 1024)
     session, events = session_of(home, *of(server))
@@ -237,6 +244,7 @@ def test_much_data_is_seeded_only_after_a_yes(home: Path, server: Server, monkey
         ended(session)
 
 
+@pytest.mark.heavy
 def test_a_drill_runs_as_it_was_asked_for(home: Path) -> None:
     demo = ("--demo", "--demo-ports", "auto", "--demo-election-timeout", "300-600", "--rounds", "5")
     session, events = session_of(home, *demo)
@@ -267,6 +275,7 @@ def test_a_deferred_run_is_dropped_if_no_cluster_is_found(home: Path) -> None:
         ended(session)
 
 
+@pytest.mark.heavy
 def test_leaving_at_once_does_not_wait_for_a_search_of_processes(
     home: Path, server: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -297,6 +306,7 @@ def test_leaving_at_once_does_not_wait_for_a_search_of_processes(
         ended(session)
 
 
+@pytest.mark.heavy
 def test_a_defect_of_a_command_is_a_notice(home: Path, server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     def broken(*_: object, **__: object) -> None:
         raise ZeroDivisionError("a defect")
@@ -326,6 +336,7 @@ def test_a_defect_before_the_first_command_leaves_no_caller_waiting(
     assert isinstance(session.crash, ZeroDivisionError)
 
 
+@pytest.mark.heavy
 def test_a_run_begins_when_the_watch_is_calm_again(home: Path, server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(runs, "CALM_WITHIN_S", DEADLINE_S)
     session, events = session_of(home, *of(server))

@@ -103,6 +103,7 @@ WAYS = [
 ]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("phase", "drips"), WAYS)
 async def test_while_it_opens(phase: str, drips: bool, cluster: StallingCluster, tmp_path: Path) -> None:
     stalls, changed = OPENING[phase]
@@ -131,6 +132,7 @@ SLOW = {"putting back", "removing", "claiming another tier", "a sweep"}
 """They take one way through the program with the others."""
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("phase", [pytest.param(one, marks=[pytest.mark.slow] * (one in SLOW)) for one in RUNNING])
 async def test_while_something_runs(phase: str, cluster: StallingCluster, tmp_path: Path) -> None:
     stalls, work = RUNNING[phase]

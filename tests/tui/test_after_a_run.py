@@ -50,6 +50,7 @@ async def after(board: ScreenUnderTest, seconds: float) -> None:
     await board.drawn()
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("size", SIZES)
 async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size: tuple[int, int], tmp_path: Path) -> None:
     async with open_screen(tmp_path, size, found=False) as board:
@@ -66,6 +67,7 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size: tup
         assert END < axis.end < END + 5
 
 
+@pytest.mark.heavy
 async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_path: Path) -> None:
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
@@ -74,6 +76,7 @@ async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_
         assert "h runs, report, compare" in board.lines()[-1]
 
 
+@pytest.mark.heavy
 async def test_a_late_phantom_changes_the_verdict_the_row_and_the_exit_code(tmp_path: Path) -> None:
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
@@ -85,6 +88,7 @@ async def test_a_late_phantom_changes_the_verdict_the_row_and_the_exit_code(tmp_
         assert board.app.state.exit_code == EXIT_LOST
 
 
+@pytest.mark.heavy
 async def test_something_new_takes_its_place(tmp_path: Path) -> None:
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
@@ -96,6 +100,7 @@ async def test_something_new_takes_its_place(tmp_path: Path) -> None:
         assert "1 election," not in board.text()
 
 
+@pytest.mark.heavy
 async def test_changes_of_the_cluster_are_shown_at_once_and_the_graphs_stay(tmp_path: Path) -> None:
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 600.0)
@@ -105,6 +110,7 @@ async def test_changes_of_the_cluster_are_shown_at_once_and_the_graphs_stay(tmp_
         assert board.text().count("█") > 20, "the graphs"
 
 
+@pytest.mark.heavy
 async def test_a_person_who_looks_elsewhere_is_not_moved(tmp_path: Path) -> None:
     async with open_screen(tmp_path, found=False) as board:
         await board.play(screen_story.election_run(START))
@@ -150,6 +156,7 @@ def test_a_held_view_keeps_the_run_while_another_begins() -> None:
     assert window.live
 
 
+@pytest.mark.heavy
 async def test_a_drills_verdict_is_its_own(tmp_path: Path) -> None:
     async with open_screen(tmp_path, found=False) as board:
         await board.play(screen_story.election_run(START))

@@ -79,6 +79,7 @@ SHORT_FORMS = {"other", "graph", "entries", "before", "theme", "picture"}
 """Words that other sizes show than the largest."""
 
 
+@pytest.mark.heavy
 async def test_every_size_keeps_its_boxes_apart_and_its_words_whole(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (200, 60), found=False) as board:
         await board.play(screen_story.election_run(screen_story.START))
@@ -99,6 +100,7 @@ async def test_every_size_keeps_its_boxes_apart_and_its_words_whole(tmp_path: Pa
             assert not cut, f"at {width}×{height} these are no whole words: {cut}"
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("nodes", [1, 5, 9])
 async def test_one_to_nine_nodes_fit(tmp_path: Path, nodes: int) -> None:
     async with open_screen(tmp_path, (200, 60), found=False) as board:
@@ -122,6 +124,7 @@ async def test_below_the_least_size_lanes_and_the_running_row_are_left(tmp_path:
         assert "req/s" in board.text()
 
 
+@pytest.mark.heavy
 async def test_a_resize_during_a_run_keeps_what_is_shown(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (120, 40), found=False) as board:
         await board.play(screen_story.election_run(screen_story.START))

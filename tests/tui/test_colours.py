@@ -65,6 +65,7 @@ def test_each_state_has_a_glyph_of_its_own() -> None:
     assert len(set(STATE_GLYPHS.values())) == len(NodeState)
 
 
+@pytest.mark.heavy
 async def test_without_colour_everything_is_still_said(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("NO_COLOR", "1")
     async with open_screen(tmp_path) as board:
@@ -82,6 +83,7 @@ async def test_without_colour_everything_is_still_said(tmp_path: Path, monkeypat
         assert all(color.red == color.green == color.blue for color in colors)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("theme", ["ansi-dark", "ansi-light", "textual-light", "solarized-dark"])
 async def test_every_kind_of_theme_shows_the_same_words(tmp_path: Path, theme: str) -> None:
     async with open_screen(tmp_path, theme=theme) as board:
@@ -91,6 +93,7 @@ async def test_every_kind_of_theme_shows_the_same_words(tmp_path: Path, theme: s
         assert "★ :6200  LEADER" in board.text()
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("theme", ["textual-dark", "textual-light"])
 async def test_sixteen_colours_leave_no_text_on_its_own_colour(tmp_path: Path, theme: str) -> None:
     async with open_screen(tmp_path, theme=theme) as board:

@@ -136,6 +136,7 @@ async def reach_the_end(board: ScreenUnderTest, opened: Open) -> None:
     assert board.at_home()
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("size", SIZES)
 async def test_the_last_line_is_reached_by_keys_and_by_the_wheel(size: tuple[int, int], tmp_path: Path) -> None:
     async with open_screen(tmp_path, size) as board:
@@ -143,6 +144,7 @@ async def test_the_last_line_is_reached_by_keys_and_by_the_wheel(size: tuple[int
             await reach_the_end(board, opened)
 
 
+@pytest.mark.heavy
 async def test_a_picture_and_a_copy_are_taken_of_a_dialog(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (80, 24)) as board:
         for opened in READ:
@@ -170,6 +172,7 @@ async def test_a_letter_in_a_field_is_text_and_f2_still_takes_a_picture(tmp_path
         assert board.toasts()[-1].startswith("Picture saved")
 
 
+@pytest.mark.heavy
 async def test_dialogs_take_the_keys_in_force(tmp_path: Path) -> None:
     async with open_screen(tmp_path, keymap={"help": "m", "copy": "k", "kill": "c", "rounds": "z"}) as board:
         await board.press("m")
@@ -195,6 +198,7 @@ async def test_a_second_interrupt_leaves_and_stacks_no_question(tmp_path: Path) 
         assert board.asked("quit") == [("quit",)]
 
 
+@pytest.mark.heavy
 async def test_an_interrupt_closes_any_other_dialog(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         for key in ("question_mark", "y", "u", "o"):

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
+
 from confman_tui.cluster.elections import Election, ElectionCause, Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, FactObserved
@@ -165,6 +167,7 @@ async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwar
         assert "all agree" not in text
 
 
+@pytest.mark.heavy
 async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (120, 40)) as board:
         await board.emit(*screen_story.drill(T, rounds=3))
@@ -175,6 +178,7 @@ async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path: Path) -> 
         assert any("░ leader lost" in line and "▃ 90 %" in line for line in board.lines())
 
 
+@pytest.mark.heavy
 async def test_a_large_screen_has_the_last_elections_and_a_histogram(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (200, 50)) as board:
         assert "none yet: k kills the leader, e measures several in a row" in board.text()
@@ -197,6 +201,7 @@ async def test_a_large_screen_has_the_last_elections_and_a_histogram(tmp_path: P
         assert "last elections" not in board.text()
 
 
+@pytest.mark.heavy
 async def test_the_panes_of_a_large_screen_are_only_drawn_after_a_change(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (200, 50)) as board:
         await board.play(screen_story.election_run(T))

@@ -6,6 +6,7 @@ import json
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from textual.widgets import Input
@@ -15,6 +16,8 @@ from confman_tui.settings import Settings, resolve
 from confman_tui.settings.options import BY_NAME
 from confman_tui.tui.screens.asks import AskDialog
 from tests.support.screen import open_screen
+
+pytestmark = pytest.mark.heavy
 
 DIALOGS = {"u": ("users", "rate", "duration", "payload", "warmup", "repeat"), "e": ("rounds",), "n": ("entries",)}
 """The fields of the dialog that each key opens."""

@@ -124,6 +124,7 @@ async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path: Path) 
         assert "▲ generator-bound" not in board.text(), "a new run has no mark"
 
 
+@pytest.mark.heavy
 async def test_the_details_say_why_and_the_means(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (120, 60)) as board:
         now = board.clock.now

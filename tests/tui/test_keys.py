@@ -97,6 +97,7 @@ async def test_a_refused_key_names_the_running_activity(tmp_path: Path) -> None:
         assert board.toasts() == ["Not while this goes on: write-10u; s stops it."]
 
 
+@pytest.mark.heavy
 async def test_space_holds_the_view_while_collecting_goes_on(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await board.press("space")
@@ -139,6 +140,7 @@ async def test_y_chooses_another_tier(tmp_path: Path) -> None:
         assert len(board.asked("choose_tier")) == 1, "the tier in use is not seeded anew"
 
 
+@pytest.mark.heavy
 async def test_u_sets_users_rate_seconds_and_payload(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await board.press("u")
@@ -246,6 +248,7 @@ async def test_f_offers_the_followers(tmp_path: Path) -> None:
         assert board.asked("cause_fault") == [("cause_fault", FaultKind.PAUSE, FOLLOWER)]
 
 
+@pytest.mark.heavy
 async def test_e_starts_the_drill_and_v_shows_it(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await board.press("v")
@@ -324,6 +327,7 @@ async def test_a_click_on_the_keys_of_all_scenarios_starts_nothing_by_itself(tmp
         assert board.asked("run_scenarios") == [("run_scenarios", ("write-10u",))]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("size", [(60, 20), (120, 40)])
 async def test_enter_opens_the_details_whatever_has_the_focus(size: tuple[int, int], tmp_path: Path) -> None:
     async with open_screen(tmp_path, size) as board:
@@ -367,6 +371,7 @@ async def test_a_drill_that_lacks_a_node_says_which(tmp_path: Path) -> None:
         assert board.asked("drill") == []
 
 
+@pytest.mark.heavy
 async def test_zoom_and_time_move_the_one_axis(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await board.press("plus")
@@ -402,6 +407,7 @@ async def test_tab_goes_through_the_panes(tmp_path: Path) -> None:
         assert seen == ["timeline", "table", "log"]
 
 
+@pytest.mark.heavy
 async def test_enter_opens_the_details_of_a_row(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await board.press("tab", "tab", "enter")
@@ -420,6 +426,7 @@ async def test_enter_opens_the_details_of_a_row(tmp_path: Path) -> None:
         assert "12" in text
 
 
+@pytest.mark.heavy
 async def test_the_log_is_filtered_scrolled_and_copied(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         copied: list[str] = []
@@ -592,6 +599,7 @@ def reversed_lines(pane: Lines) -> int:
     return sum(any(segment.style is not None and segment.style.reverse for segment in strip) for strip in strips)
 
 
+@pytest.mark.heavy
 async def test_events_during_a_dialog_are_shown_when_it_closes(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await board.press("question_mark")
@@ -603,6 +611,7 @@ async def test_events_during_a_dialog_are_shown_when_it_closes(tmp_path: Path) -
         assert ":6100  refused" in board.text()
 
 
+@pytest.mark.heavy
 async def test_below_a_dialog_the_screen_stays_true_and_only_what_changed_is_written(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (120, 60)) as board:
         await board.press("u")
@@ -656,6 +665,7 @@ async def test_what_changes_in_a_dialog_is_drawn_though_the_screen_below_changes
         assert any(text.region.contains_region(region) for region in written)
 
 
+@pytest.mark.heavy
 async def test_the_drill_has_a_row_while_it_runs_and_afterwards(tmp_path: Path) -> None:
     for size in ((120, 40), (60, 20)):
         async with open_screen(tmp_path, size) as board:

@@ -57,6 +57,7 @@ async def test_q_leaves_without_a_question_when_nothing_runs(tmp_path: Path) -> 
 BUSY = [Phase.SEEDING, Phase.WAITING, Phase.RUNNING, Phase.DRILL, Phase.VERIFYING, Phase.CLEANING, Phase.STOPPING]
 
 
+@pytest.mark.heavy
 async def test_q_asks_when_something_runs_and_a_second_q_is_a_yes(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         for phase in BUSY:

@@ -35,6 +35,7 @@ def reports(at: float) -> list[Event]:
     ]
 
 
+@pytest.mark.heavy
 async def test_a_card_shows_what_its_node_reports_and_t_the_graph(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (120, 40)) as board:
         await board.press("t")

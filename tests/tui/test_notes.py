@@ -11,6 +11,8 @@ from textual.widgets import Button
 from confman_tui.session.events import Level, NoticeGiven
 from tests.support.screen import open_screen
 
+pytestmark = pytest.mark.heavy
+
 LONG = "cleaning failed (not done within 4.5 s): 5 namespaces stay on the cluster; `confman-tui clean` removes them"
 SIZES = [(60, 20), (60, 24), (80, 24), (80, 34), (80, 40), (100, 50), (120, 40), (160, 40), (200, 50)]
 

@@ -84,6 +84,7 @@ async def test_the_rates_keys_can_be_remapped(tmp_path: Path) -> None:
         assert "F4 F5 rate" in board.lines()[-1]
 
 
+@pytest.mark.heavy
 async def test_the_keys_stand_in_help_and_palette(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await board.press("question_mark")
@@ -94,6 +95,7 @@ async def test_the_keys_stand_in_help_and_palette(tmp_path: Path) -> None:
         await until(lambda: "Lower the rate of the running open loop by 10 %" in board.text(), "found by its name")
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("size", SIZES)
 async def test_rate_and_backlog_are_seen_at_every_size(size: tuple[int, int], tmp_path: Path) -> None:
     async with open_screen(tmp_path, size) as board:
@@ -103,6 +105,7 @@ async def test_rate_and_backlog_are_seen_at_every_size(size: tuple[int, int], tm
         assert all(len(line) <= size[0] for line in board.lines())
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("size", SIZES[1:])
 async def test_both_p99_are_seen_while_it_runs(size: tuple[int, int], tmp_path: Path) -> None:
     async with open_screen(tmp_path, size) as board:

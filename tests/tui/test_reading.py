@@ -61,6 +61,7 @@ async def test_a_long_event_can_be_read_whole(tmp_path: Path) -> None:
         assert all(word in text for word in words)
 
 
+@pytest.mark.heavy
 async def test_an_event_longer_than_the_pane_is_read_on_before_the_next_one(tmp_path: Path) -> None:
     words = [f"word{number:03d}" for number in range(110)]
     async with open_screen(tmp_path) as board:
@@ -103,6 +104,7 @@ async def test_no_row_of_the_log_stays_empty_while_there_is_more_to_read(tmp_pat
             assert all(row.strip() for row in rows)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("size", [(60, 20), (80, 24)])
 async def test_a_small_screen_opens_all_events_whole(tmp_path: Path, size: tuple[int, int]) -> None:
     words = [f"word{number:02d}" for number in range(40)]
@@ -167,6 +169,7 @@ async def test_an_idle_screen_shows_what_can_be_run_and_how_fast_the_nodes_answe
         assert "latency · ms, log" in board.text()
 
 
+@pytest.mark.heavy
 async def test_legends_take_the_colours_of_a_new_theme_at_once(tmp_path: Path) -> None:
     async with open_screen(tmp_path, theme="textual-light", found=False) as board:
         await board.play(screen_story.election_run(T))
@@ -205,6 +208,7 @@ def pictures(folder: Path) -> list[Path]:
     return list(folder.rglob("*.svg"))
 
 
+@pytest.mark.heavy
 async def test_the_details_hold_the_elections_card(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (120, 60)) as board:
         await board.play(screen_story.election_run(T))

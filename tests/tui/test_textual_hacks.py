@@ -132,6 +132,7 @@ def test_it_looks_as_rich_would_have_it(system: ColorSystem, parts: list[tuple[s
     assert on_terminal(writer.finish()) == on_terminal(rich)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("key", ["", "question_mark", "enter"], ids=["dashboard", "help", "details"])
 async def test_the_changed_cells_are_written_and_look_as_textual_would_have_them(key: str, tmp_path: Path) -> None:
     """Regions anywhere: in one pane, over several, over borders, under a toast, all at once."""

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
+
 from confman_tui.results.model import ThresholdResult, ThresholdState, Unit
 from confman_tui.session.events import (
     Phase,
@@ -51,6 +53,7 @@ def row(board: ScreenUnderTest) -> str:
     return board.lines()[pane.region.y].strip() if pane.display else ""
 
 
+@pytest.mark.heavy
 async def test_the_row_stands_at_every_size_and_overlaps_nothing(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         for size in SIZES:

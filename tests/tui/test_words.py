@@ -212,6 +212,7 @@ async def test_never_leader_for_a_node_that_does_not_serve(tmp_path: Path) -> No
         assert "☆ :6200  elected, not serving" in board.text()
 
 
+@pytest.mark.heavy
 async def test_every_state_has_its_glyph_and_word_on_card_and_line(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         for size in ((120, 40), (80, 24)):
@@ -225,6 +226,7 @@ async def test_every_state_has_its_glyph_and_word_on_card_and_line(tmp_path: Pat
                 assert f"{STATE_GLYPHS[state]} :6100  {word}" in board.text()
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("size", [(60, 20), pytest.param((120, 40), marks=pytest.mark.slow), (200, 60)])
 async def test_hostile_strings_are_text_everywhere(tmp_path: Path, size: tuple[int, int]) -> None:
     async with open_screen(tmp_path, size) as board:

@@ -102,6 +102,7 @@ print(control.guard.pid, flush=True)
 """
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("end", ["sigkill", "exit", "crash"])
 def test_the_program_ends_and_the_paused_node_is_resumed(end: str) -> None:
     then = {"sigkill": "time.sleep(60)", "exit": "sys.exit(0)", "crash": "raise RuntimeError"}[end]
@@ -422,6 +423,7 @@ def test_what_commands_have_paused_and_isolated_is_undone_at_the_end(tmp_path: P
     assert did(tmp_path) == ["isolate 2379", "pause 2379", "kill 2379", "restart 2379", "heal 2379"]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("text", ["", "[ $1 = resume ] || sleep 60"], ids=["returns", "hangs"])
 def test_a_killed_program_leaves_no_node_paused(tmp_path: Path, text: str, monkeypatch: pytest.MonkeyPatch) -> None:
     driver = subprocess.Popen([sys.executable, "-c", COMMANDED, script(tmp_path, text), NODE], stdout=subprocess.PIPE)

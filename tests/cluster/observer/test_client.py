@@ -206,6 +206,7 @@ async def test_a_write_of_the_load_keeps_the_probe_quiet(demo: DemoCluster) -> N
         assert len(started) <= 1 + turns_of_the_probe(load, 0.3), "at most the one that was on its way"
 
 
+@pytest.mark.heavy
 async def test_an_observer_that_is_killed_is_replaced_and_goes_on_with_other_keys(demo: DemoCluster) -> None:
     async with watching(demo.urls) as watched:
         watched.observer.book(True)

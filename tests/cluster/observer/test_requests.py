@@ -168,6 +168,7 @@ async def test_alert_beside_writes_that_all_fail_it_writes_itself() -> None:
         assert len(writes) >= 5
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("change", "words"),
     [
@@ -186,6 +187,7 @@ async def test_the_first_sign_in_a_poll_is_enough(change: Callable[[CountingClus
         await watched.until(lambda: any(alert and words in reason for alert, reason in watched.modes[seen:]))
 
 
+@pytest.mark.heavy
 async def test_switched_off_it_never_writes_and_an_explicit_interval_always_holds() -> None:
     async with watching(WatchPace(probe_s=0.0)) as watched:
         watched.observer.sign("trouble")

@@ -206,6 +206,7 @@ def test_many_writes_of_unknown_outcome_are_no_more_work() -> None:
     assert judge(writes, [*reads, stale], most_steps=2000).linearizable is False
 
 
+@pytest.mark.heavy
 @settings(max_examples=500, deadline=None)
 @given(histories())
 def test_a_read_that_broke_a_promise_is_one_that_no_order_explains(

@@ -62,6 +62,7 @@ def intervals(draw: st.DrawFn) -> Interval[Operation]:
     return Interval(operation, start, inf if operation[2] is None else start + draw(st.integers(0, 4)))
 
 
+@pytest.mark.heavy
 @settings(max_examples=300, deadline=None)
 @given(st.lists(intervals(), max_size=6))
 def test_verdicts_are_those_of_trying_every_order(history: list[Interval[Operation]]) -> None:

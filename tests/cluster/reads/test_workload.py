@@ -131,6 +131,7 @@ async def test_every_node_is_read_and_all_of_it_is_explained(demo: DemoCluster) 
         assert len(watched.reads) == known, "it was stopped"
 
 
+@pytest.mark.heavy
 async def test_each_read_that_is_stale_by_200_ms_is_found_with_its_node() -> None:
     async with Lagging(behind_s=0.2) as cluster, registers(cluster.urls, "b2") as watched:
         await until(lambda: all(len(watched.reads_by(client)) >= 20 for client in cluster.urls))

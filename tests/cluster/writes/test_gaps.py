@@ -156,6 +156,7 @@ def histories(draw: st.DrawFn) -> list[Write]:
     return writes
 
 
+@pytest.mark.heavy
 @settings(max_examples=200, deadline=None)
 @given(histories())
 def test_windows_are_those_of_the_definition(writes: list[Write]) -> None:
@@ -175,6 +176,7 @@ def test_windows_are_those_of_the_definition(writes: list[Write]) -> None:
     assert sum(slots.values()) == sum(write.ack is not None for write in writes)
 
 
+@pytest.mark.heavy
 @settings(max_examples=60, deadline=None)
 @given(histories(), st.randoms())
 def test_the_order_of_reports_within_the_settling_time_does_not_matter(writes: list[Write], random: object) -> None:
@@ -211,6 +213,7 @@ def seen_by(writes: list[Write]) -> tuple[object, ...]:
     )
 
 
+@pytest.mark.heavy
 @settings(max_examples=60, deadline=None)
 @given(histories(), histories())
 def test_many_at_once_are_judged_as_one_by_one(first: list[Write], second: list[Write]) -> None:
@@ -337,6 +340,7 @@ def an_outage(chance: Random) -> Outage:
     return Outage(seconds, wait, writes, polls, gap)
 
 
+@pytest.mark.heavy
 @settings(max_examples=100, deadline=None)
 @given(st.integers(0, 2**32))
 def test_another_clients_measurement_lies_within_the_interval(seed: int) -> None:
@@ -528,6 +532,7 @@ def test_two_threads_lose_nothing() -> None:
     assert counted == 2 * each
 
 
+@pytest.mark.heavy
 def test_memory_is_bounded() -> None:
     stream = WriteStream()
     for n in range(100_000):

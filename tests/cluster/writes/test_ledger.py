@@ -47,6 +47,7 @@ def test_recorded_writes_are_read_back(writes: list[tuple[str, BookedWrite]]) ->
     assert len(ledger) == len(writes)
 
 
+@pytest.mark.heavy
 @given(st.lists(st.lists(st.tuples(st.sampled_from(["a", "b"]), booked))))
 def test_many_at_once_are_booked_as_one_by_one(parts: list[list[tuple[str, BookedWrite]]]) -> None:
     one, other = WriteLedger(), WriteLedger()

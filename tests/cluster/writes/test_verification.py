@@ -338,6 +338,7 @@ async def test_a_node_that_is_behind_is_waited_for_and_then_has_all_its_time_to_
         assert (result.diverged, result.not_caught_up, result.missed) == (0, 1, True)
 
 
+@pytest.mark.heavy
 async def test_progress_is_reported_and_a_stop_returns_partial_results(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(node_reader, "LISTING_BYTES", 10)
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:

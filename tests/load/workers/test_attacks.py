@@ -230,6 +230,7 @@ def highest_memory() -> Iterator[list[int]]:
         thread.join()
 
 
+@pytest.mark.heavy
 def test_a_message_of_endless_parts_costs_its_sender_the_place_and_the_master_no_memory(
     port: Port, server: Server
 ) -> None:
@@ -367,6 +368,7 @@ def batches(count: int) -> st.SearchStrategy[list[Mutation]]:
 COMMON = settings(deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow])
 
 
+@pytest.mark.heavy
 @settings(COMMON, max_examples=4)
 @given(batches(25))
 def test_no_message_of_a_worker_ends_the_run_of_the_others(port: Port, server: Server, drawn: list[Mutation]) -> None:

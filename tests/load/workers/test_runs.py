@@ -169,6 +169,7 @@ def test_readers_of_all_workers_are_spread_over_the_nodes(engine: Engine, server
         assert max(outcome.per_node.values()) < 1.5 * min(outcome.per_node.values())
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("reads", "read", "written"), [(Reads.ENTRY, {0}, {0}), (Reads.FOLLOWERS, {0, 2}, {1})])
 def test_reads_of_all_workers_go_where_they_are_sent_to(
     engine: Engine, server: Server, reads: Reads, read: set[int], written: set[int]
@@ -296,6 +297,7 @@ def test_failures_are_reported_by_cause(engine: Engine, server: Server) -> None:
     assert book.outcomes() == {WriteOutcome.REFUSED}
 
 
+@pytest.mark.heavy
 def test_a_defect_of_a_worker_ends_the_run(engine: Engine, server: Server) -> None:
     engine.set_targets(server.url, (server.url,))
     broken = replace(plan(), namespaces=(), workers=2)
@@ -305,6 +307,7 @@ def test_a_defect_of_a_worker_ends_the_run(engine: Engine, server: Server) -> No
     assert run(engine, replace(plan(seconds=0.2), workers=2)).requests > 0
 
 
+@pytest.mark.heavy
 def test_a_worker_that_dies_is_reported_at_once_and_the_others_go_on(workers: WithWorkers, server: Server) -> None:
     workers.engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
@@ -488,6 +491,7 @@ def test_logs_of_programs_that_are_gone_are_swept(state: Path) -> None:
     lives.rmdir()
 
 
+@pytest.mark.heavy
 def test_a_worker_from_elsewhere_gives_its_times_on_the_masters_clock(
     bare: Engine, server: Server, tmp_path: Path
 ) -> None:
@@ -540,6 +544,7 @@ def test_requests_that_never_end_are_cut_off_and_counted(workers: WithWorkers, s
     assert outcome.invalid == ""
 
 
+@pytest.mark.heavy
 def test_how_long_a_request_may_take_is_the_plans_in_workers_too(engine: Engine, server: Server) -> None:
     server.control(delays_s=[2.3])
     engine.set_targets(server.url, (server.url,))

@@ -284,6 +284,7 @@ def test_messages_of_the_largest_size_all_arrive_however_late_they_are_read(monk
     on_a_hub(work)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("part", [0, 20, 100_000])
 def test_a_message_of_endless_parts_only_costs_its_sender_the_connection(part: int) -> None:
     def work() -> None:

@@ -166,6 +166,7 @@ def test_reasons_against_the_figures_are_stated(tmp_path: Path) -> None:
     assert "acknowledged writes that were lost, or differ for good: 0 before, 2 now" in found.notes
 
 
+@pytest.mark.heavy
 def test_reads_and_writes_apart_where_there_are_both(tmp_path: Path) -> None:
     def mixed(seed: int, slower: int) -> Any:
         reads, writes = LatencyCounts(), LatencyCounts()

@@ -71,6 +71,7 @@ def most_of(pairs: int, rate: float) -> int:
     return count
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("draw", "metrics"),
     [
@@ -90,6 +91,7 @@ def test_of_200_equal_pairs_no_more_than_5_per_cent_are_called_different(
     assert called <= most_of(PAIRS, 0.05)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     "metrics",
     [pytest.param(ONE_KIND, id="one kind"), pytest.param(MIXED, id="mixed", marks=pytest.mark.slow)],

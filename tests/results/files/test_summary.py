@@ -135,6 +135,7 @@ _JUNK = st.one_of(
 )
 
 
+@pytest.mark.heavy
 @settings(
     suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow], max_examples=300, deadline=None
 )

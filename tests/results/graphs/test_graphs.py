@@ -10,8 +10,9 @@ from hypothesis import strategies as st
 
 from confman_tui.core.percentiles import nearest_ranks
 from confman_tui.results.graphs.model import Axis, Graph
-from confman_tui.results.graphs.of_latency import PERCENTILES, Latencies, histogram_graph, percentile_graph
+from confman_tui.results.graphs.of_latency import PERCENTILES, histogram_graph, percentile_graph
 from confman_tui.results.graphs.of_series import series_graphs, value_label
+from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import Series, SeriesKind, SeriesPoint
 from tests.support import result_samples
 

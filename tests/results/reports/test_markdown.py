@@ -6,6 +6,7 @@ import re
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -34,6 +35,7 @@ def test_a_report_says_why_a_leader_was_replaced() -> None:
     assert "spurious: it answered all 12 polls" in text
 
 
+@pytest.mark.heavy
 def test_ten_thousand_elections_fit() -> None:
     many = replace(result(), elections=(election(),) * 10_000)
     text = markdown([report_of(RunData(f"run-{number}", result=many)) for number in range(8)])
@@ -41,6 +43,7 @@ def test_ten_thousand_elections_fit() -> None:
     assert "The first" in text
 
 
+@pytest.mark.heavy
 def test_a_text_that_never_fits_is_cut_at_a_line() -> None:
     evil = replace(result(), note="<" * 390)
     text = markdown([report_of(RunData(f"run-{number}", result=evil)) for number in range(200)])

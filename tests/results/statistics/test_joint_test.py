@@ -26,6 +26,7 @@ def test_how_many_runs_can_show_a_difference() -> None:
     assert [can_differ(*runs) for runs in unable] == [False] * len(unable)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("old", "new"), [(5, 5), (4, 6), (3, 5)])
 def test_of_one_metric_it_is_the_permutation_test_of_scipy(old: int, new: int, stats: ModuleType) -> None:
     chance = random.Random(old)

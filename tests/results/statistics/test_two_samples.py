@@ -26,6 +26,7 @@ def gauss(chance: random.Random, count: int, mean: float = 100.0, spread: float 
     return [chance.gauss(mean, spread) for _ in range(count)]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("freedom", [1, 1.5, 2, 3.7, 8, 30, 199.9, 20_000])
 @pytest.mark.parametrize("t", [0.0, 1e-4, 0.5, 1.0, 2.3, 9.0, 60.0])
 def test_students_t_as_scipy_has_it(freedom: float, t: float, stats: ModuleType) -> None:

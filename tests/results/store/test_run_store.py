@@ -255,6 +255,7 @@ def _work(folder: Path, number: int, times: int) -> None:
             store.remove([mine.id])
 
 
+@pytest.mark.heavy
 def test_two_programs_and_their_threads_on_one_folder(tmp_path: Path) -> None:
     context = multiprocessing.get_context("spawn")
     other = context.Process(target=_work, args=(tmp_path, 1, 10))
@@ -291,6 +292,7 @@ for change in (lambda: store.label("latest", "x"), lambda: store.remove(["latest
 """
 
 
+@pytest.mark.heavy
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
 @pytest.mark.parametrize("indexed", [True, False])
 def test_in_a_folder_that_is_read_only_reading_works(indexed: bool) -> None:

@@ -84,6 +84,7 @@ async def test_forgotten_widgets_get_no_answer(renderer: ChartRenderer) -> None:
     assert answers == []
 
 
+@pytest.mark.heavy
 async def test_answers_asked_for_together_come_in_one_go_and_before_what_follows_them(renderer: ChartRenderer) -> None:
     order: list[str] = []
     loop = asyncio.get_running_loop()
@@ -126,6 +127,7 @@ async def test_waiting_for_graphs_ends_if_the_renderer_is_stuck(renderer: ChartR
     assert order[-1] == "at once", "nothing is awaited"
 
 
+@pytest.mark.heavy
 async def test_a_killed_child_is_replaced_and_its_graph_drawn(renderer: ChartRenderer) -> None:
     answers: list[Rows] = []
     renderer.request("a", spec(), answers.append)
@@ -141,6 +143,7 @@ async def test_a_killed_child_is_replaced_and_its_graph_drawn(renderer: ChartRen
     assert notices_of(renderer) == ["graph renderer restarted"]
 
 
+@pytest.mark.heavy
 async def test_a_stuck_child_is_replaced(renderer: ChartRenderer, monkeypatch: pytest.MonkeyPatch) -> None:
     answers: list[Rows] = []
     renderer.request("a", spec(), answers.append)

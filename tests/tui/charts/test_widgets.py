@@ -84,6 +84,7 @@ def drawn(widget: Graph) -> bool:
     return any("└" in line for line in lines(widget))
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 50)])]
 )
@@ -103,6 +104,7 @@ async def test_everything_is_drawn_at_the_widgets_size(size: tuple[int, int]) ->
         assert app.notices == []
 
 
+@pytest.mark.heavy
 async def test_a_change_of_size_at_any_moment_ends_with_the_right_picture() -> None:
     app = Board()
     async with app.run_test(size=(120, 40)) as pilot:
@@ -117,6 +119,7 @@ async def test_a_change_of_size_at_any_moment_ends_with_the_right_picture() -> N
         assert lines(graph)[-2].startswith("    └")
 
 
+@pytest.mark.heavy
 async def test_a_hidden_graph_asks_for_nothing_and_is_drawn_when_shown() -> None:
     app = Board()
     async with app.run_test(size=(120, 40)) as pilot:
@@ -169,6 +172,7 @@ async def test_the_picture_follows_the_theme() -> None:
         assert str(graph.border_subtitle) != legend, "the legend in the border has the new theme's colours"
 
 
+@pytest.mark.heavy
 async def test_a_dead_renderer_comes_back_by_itself() -> None:
     app = Board()
     async with app.run_test(size=(120, 40)):
@@ -275,6 +279,7 @@ async def test_up_to_nine_nodes_have_a_lane_each() -> None:
         assert [line.split()[0] for line in lines(timeline)[:9]] == [f"host{i}:6100" for i in range(9)]
 
 
+@pytest.mark.heavy
 async def test_styles_do_not_grow_with_the_terms_that_pass() -> None:
     app = Board()
     app.feed = Feed(T0, election_every=10.0)

@@ -61,6 +61,7 @@ def shown_ids(screen: HistoryScreen) -> list[str]:
     return [row.id for row in screen.table.shown]
 
 
+@pytest.mark.heavy
 @SIZES
 async def test_h_shows_the_runs_newest_first_and_what_is_asked_is_seen_whole(
     sizes: list[tuple[int, int]], tmp_path: Path
@@ -100,6 +101,7 @@ async def test_an_empty_history_says_that_there_is_no_run(tmp_path: Path) -> Non
         assert board.at_home()
 
 
+@pytest.mark.heavy
 async def test_a_column_sorts_by_key_and_by_click_and_a_filter_finds(tmp_path: Path) -> None:
     ids = three(tmp_path)
     async with open_screen(tmp_path) as board:
@@ -127,6 +129,7 @@ async def test_a_column_sorts_by_key_and_by_click_and_a_filter_finds(tmp_path: P
         assert board.at_home()
 
 
+@pytest.mark.heavy
 async def test_l_labels_a_run_and_an_empty_text_takes_the_label_away(tmp_path: Path) -> None:
     ids = three(tmp_path)
     store = RunStore(tmp_path)
@@ -145,6 +148,7 @@ async def test_l_labels_a_run_and_an_empty_text_takes_the_label_away(tmp_path: P
         await works(board, lambda: store.find(ids[1]).manifest.label == "", "the label taken away")
 
 
+@pytest.mark.heavy
 async def test_o_writes_the_report_and_says_where(tmp_path: Path) -> None:
     ids = three(tmp_path)
     async with open_screen(tmp_path, (80, 24)) as board:
@@ -191,6 +195,7 @@ async def test_d_asks_and_removes_the_marked_runs(tmp_path: Path) -> None:
         assert "marked" not in board.text()
 
 
+@pytest.mark.heavy
 async def test_damaged_folders_and_those_of_newer_versions_are_reported_and_the_rest_works(tmp_path: Path) -> None:
     ids = three(tmp_path)
     (tmp_path / "runs" / ids[1] / "run.json").write_text('{"id": ')
@@ -232,6 +237,7 @@ def read_only(folder: Path) -> Iterator[None]:
             one.chmod(0o755)
 
 
+@pytest.mark.heavy
 async def test_a_read_only_folder_is_read_and_labelling_says_why_not() -> None:
     with TemporaryDirectory() as folder:
         output = Path(folder)
@@ -290,6 +296,7 @@ async def test_the_screen_goes_on_while_a_slow_disk_is_read(tmp_path: Path, monk
         await works(board, lambda: len(screen.table.shown) == 3, "the runs read")
 
 
+@pytest.mark.heavy
 async def test_many_runs_are_laid_out_as_they_are_needed(tmp_path: Path) -> None:
     many = 3 * CHUNK
     screen_runs.keep_many(tmp_path, many)
@@ -314,6 +321,7 @@ async def test_many_runs_are_laid_out_as_they_are_needed(tmp_path: Path) -> None
         assert table.cursor_row == 0
 
 
+@pytest.mark.heavy
 async def test_marks_are_seen_and_taken_away(tmp_path: Path) -> None:
     three(tmp_path)
     async with open_screen(tmp_path, (60, 20)) as board:

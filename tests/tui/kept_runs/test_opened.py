@@ -14,6 +14,8 @@ from tests.support import result_samples, screen_runs, screen_story
 from tests.support.screen import ScreenUnderTest, open_screen
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.heavy
+
 START = screen_story.START
 SIZES = pytest.mark.parametrize(
     "sizes", [[(120, 40)], pytest.param([(60, 20), (80, 24), (200, 50)], marks=pytest.mark.slow)], ids=["one", "more"]

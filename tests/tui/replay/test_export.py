@@ -75,6 +75,7 @@ def terminal(texts: list[str], columns: int, rows: int) -> list[str]:
     return ["".join(row) for row in cells]
 
 
+@pytest.mark.heavy
 def test_an_export_holds_to_the_format(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -39,6 +39,7 @@ def comparable(lines: list[str]) -> list[str]:
     return [said, *shown[2:-1]]
 
 
+@pytest.mark.heavy
 async def test_the_screen_is_the_same_live_and_replayed(tmp_path: Path) -> None:
     """At ten instants, whether it is played up to them or jumped to."""
     live: list[list[str]] = []
@@ -89,6 +90,7 @@ async def test_the_smallest_screen_says_that_it_is_a_replay(tmp_path: Path) -> N
         assert "▶ REPLAY 00:52 of 00:57" in "\n".join(replay.lines()[:2])
 
 
+@pytest.mark.heavy
 async def test_the_keys_move_through_the_recording(tmp_path: Path) -> None:
     async with open_replay(record(tmp_path, STORY)) as replay:
         await replay.press("space", "right", "right")
