@@ -3,48 +3,17 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
-from functools import lru_cache
+from collections.abc import Sequence
 from itertools import accumulate
 
 from confman_tui.core.percentiles import is_greatest, nearest_ranks
-from confman_tui.load.histogram import slots_of
 from confman_tui.results.formatting import milliseconds, sensible
 from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Point, Unit
+from confman_tui.results.latencies import Latencies
 
-_LONGEST_TEXT = 400_000
-"""Most characters of an encoded histogram: one of 1 µs to 60 s has at most 17,000 slots of a few bytes."""
 PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p99.9": 99.9, "p99.99": 99.99, "p99.999": 99.999}
 _FINEST = 1 / 500
 """Points of a curve that are closer than this share of the graph are one."""
-
-
-@dataclass(frozen=True, slots=True)
-class Latencies:
-    """The latencies of a run, or of a part of its requests."""
-
-    slots: Mapping[int, int]
-    """How many requests took each number of µs, in order."""
-    role: str = ""
-    name: str = ""
-    """As in `Line`."""
-
-    @classmethod
-    @lru_cache(maxsize=8)
-    def read(cls, histogram: str, role: str = "", name: str = "") -> Latencies:
-        """The content of an encoded HdrHistogram; empty for an empty or invalid one."""
-        try:
-            slots = slots_of(histogram) if 0 < len(histogram) <= _LONGEST_TEXT else {}
-            return cls({us: count for us, count in slots.items() if us > 0 and count > 0}, role, name)
-        except Exception:
-            # for damaged files the decoder raises errors of struct, zlib, base64 and its own
-            return cls({}, role, name)
-
-    @property
-    def total(self) -> int:
-        """The number of requests."""
-        return sum(self.slots.values())
 
 
 def percentile_graph(runs: Sequence[Latencies]) -> Graph | None:

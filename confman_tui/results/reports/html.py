@@ -21,8 +21,9 @@ from markupsafe import Markup
 from confman_tui import __version__
 from confman_tui.load.run_model import CAUSE_WORDS
 from confman_tui.results.formatting import clock_time, short_node
-from confman_tui.results.graphs.of_latency import Latencies, histogram_graph, percentile_graph
+from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph
 from confman_tui.results.graphs.of_series import series_graphs
+from confman_tui.results.latencies import Latencies
 from confman_tui.results.reports.drawing import LEFT, WIDTH, Picture, picture
 from confman_tui.results.reports.model import RunReport
 from confman_tui.results.reports.story import Story

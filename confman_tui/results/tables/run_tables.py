@@ -21,7 +21,7 @@ from confman_tui.results.formatting import (
     sensible,
     short_node,
 )
-from confman_tui.results.graphs.of_latency import Latencies
+from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.statistics.repeats import runs_of, spreads
 from confman_tui.results.tables.model import NO_TABLE, Pair, Table, Tone

@@ -12,7 +12,7 @@ from pathlib import Path
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.graphs.of_latency import Latencies
+from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_under_way
 from confman_tui.tui.kept_runs.listing import RunRow

@@ -17,7 +17,8 @@ from confman_tui.results.formatting import (
     count,
     milliseconds,
 )
-from confman_tui.results.graphs.of_latency import Latencies, histogram_graph
+from confman_tui.results.graphs.of_latency import histogram_graph
+from confman_tui.results.latencies import Latencies
 from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.election_words import happened_table
 from confman_tui.results.tables.model import NO_TABLE, Table

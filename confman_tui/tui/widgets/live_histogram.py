@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from confman_tui.results.graphs.of_latency import Latencies, histogram_graph
+from confman_tui.results.graphs.of_latency import histogram_graph
+from confman_tui.results.latencies import Latencies
 from confman_tui.tui.charts.latency_classes import together
 from confman_tui.tui.rows import LATEST_S
 from confman_tui.tui.state import UiState
