@@ -203,6 +203,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
     def _close_file(self) -> None:
         self._mark.close()
         os.close(self._fd)
+        self._fd = -1
 
     # -- term, vote, commit index
 
