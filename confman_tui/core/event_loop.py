@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import os
 import threading
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
@@ -13,6 +14,12 @@ with contextlib.suppress(ImportError):  # not every system has a build of it
     import uvloop
 
     _new_loop = uvloop.new_event_loop
+
+try:
+    getattr(os, "process_cpu_count", os.cpu_count)()
+except OSError:
+    # From Python 3.13 on, every loop's pool of threads asks for it, and fails where the kernel refuses.
+    vars(os)["process_cpu_count"] = os.cpu_count
 
 _Result = TypeVar("_Result")
 

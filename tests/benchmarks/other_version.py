@@ -32,7 +32,7 @@ def compare(name, measure, other, repeat):
     found = {sys.executable: [], other: []}
     for number in range(repeat):
         for python in list(found)[:: -1 if number % 2 else 1]:
-            with patch.object(sys, "executable", python):
+            with patch.object(sys, "executable", python), patch.object(watch_sides, "ROOT", os.devnull):
                 found[python].append(measure())
     for place, figure in enumerate(("requests/s", "p99")):
         ratios = [ours[place] / theirs[place] for ours, theirs in zip(*found.values(), strict=True)]
@@ -45,7 +45,7 @@ def main():
     parser.add_argument("--repeat", type=int, default=8)
     parser.add_argument("--seconds", type=int, default=3)
     given = parser.parse_args()
-    # or both would import the program from the working folder
+    # Each Python is to import its own version: not that of the working folder, nor of `ROOT`.
     os.environ["PYTHONSAFEPATH"] = "1"
     for delay_ms in (0, 6):
         compare(f"server of {delay_ms} ms", partial(on_server, delay_ms, given.seconds), given.python, given.repeat)

@@ -226,6 +226,7 @@ async def test_one_redirect_to_a_configured_node_is_followed(ask: Ask, status: i
         assert first.replace(follower.url[7:].encode(), b"") == second.replace(leader.url[7:].encode(), b"")
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("status", [301, 302, 303, 307, 308])
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
 async def test_no_key_leaves_the_configured_nodes(ask: Ask, status: int) -> None:

@@ -215,6 +215,7 @@ def test_reads_on_a_follower_hold_what_was_acknowledged_before(cluster: DemoClus
         assert ask(follower, "GET", PATH + f"fresh-{number}").status == 200
 
 
+@pytest.mark.heavy
 def test_reads_go_on_without_a_leader(cluster: DemoCluster) -> None:
     leader = leader_of(cluster)
     assert put(leader, "kept").status == 200
@@ -256,6 +257,7 @@ def test_a_trailing_slash_names_the_same_node(cluster: DemoCluster) -> None:
     assert not cluster.alive("http://127.0.0.1:1")
 
 
+@pytest.mark.heavy
 def test_one_node_leads_alone() -> None:
     with DemoCluster(nodes=1, ports="auto", election_timeout_ms=ELECTION_MS) as cluster:
         assert cluster.wait_ready(DEADLINE_S)

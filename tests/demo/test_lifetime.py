@@ -123,6 +123,7 @@ def test_nodes_are_in_sessions_of_their_own_and_carry_no_key() -> None:
             assert "confman_dev" not in " ".join(psutil.Process(pid).cmdline())
 
 
+@pytest.mark.heavy
 def test_a_node_that_ends_by_itself_is_reported_with_its_last_words(tmp_path: Path) -> None:
     cluster = DemoCluster(nodes=1, ports="auto", data_dir=tmp_path)
     with cluster:
@@ -304,6 +305,7 @@ def test_faults_from_many_threads_and_a_stop_among_them() -> None:
         wait_agreed(cluster)
 
 
+@pytest.mark.heavy
 def test_nodes_run_the_copy_of_the_package_that_started_them(tmp_path: Path) -> None:
     """From a checkout that is not installed, in its own folder."""
     shutil.copytree(Path(datafolder.__file__).parent.parent, tmp_path / "confman_tui")

@@ -98,6 +98,7 @@ def test_versions_and_creation_times_survive_compaction_and_restart() -> None:
         assert [row["version"] for row in before] == [10] * 5
 
 
+@pytest.mark.heavy
 def test_a_kill_between_snapshot_and_shortened_journal_costs_nothing(tmp_path: Path) -> None:
     """The moment is too short to hit: the snapshot is made afterwards, from the journal, as the node would have."""
     with DemoCluster(nodes=1, ports="auto", election_timeout_ms=FAST, data_dir=tmp_path) as cluster:

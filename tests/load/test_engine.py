@@ -30,6 +30,7 @@ from tests.support.waiting import DEADLINE_S
 SUFFIXES = ("_stats.csv", "_stats_history.csv", "_failures.csv", "_exceptions.csv")
 
 
+@pytest.mark.heavy
 def test_samples_totals_files_and_the_server_agree(engine: Engine, server: Server, tmp_path: Path) -> None:
     server.seed(list(KEYS))
     engine.set_targets(server.url, (server.url,))
@@ -238,6 +239,7 @@ def test_reads_and_mixed_writes_go_to_their_targets(
         assert [one.control()["put"] > then for one, then in zip(servers, before, strict=True)] == [False, True, False]
 
 
+@pytest.mark.heavy
 def test_a_failing_node_is_listed_with_its_own_latencies(engine: Engine, server: Server) -> None:
     with Server() as slow, Server() as failing:
         for one in (server, slow, failing):

@@ -17,7 +17,7 @@ def hiding(call):
 """
 LACKS = {
     "calls in the kernel": "for name in OPTIONAL: setattr(os, name, refuse)",
-    "functions of Python": "for name in OPTIONAL: delattr(os, name)",
+    "functions of Python": "for name in OPTIONAL: delattr(os, name)\nos.process_cpu_count = os.cpu_count",
     "prctl, timerfd, malloc_trim": "ctypes.CDLL = refuse",
     "/proc and cgroups": "builtins.open = io.open = hiding(io.open); os.listdir = hiding(os.listdir)",
     "uvloop": "sys.modules['uvloop'] = None",

@@ -8,6 +8,7 @@ from collections import Counter
 from fractions import Fraction
 from math import ceil
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -22,6 +23,8 @@ from confman_tui.results.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
+
+pytestmark = pytest.mark.heavy
 
 PERCENTS: dict[str, int | str] = {
     "p50_us": 50,

@@ -148,6 +148,7 @@ async def test_while_something_runs(phase: str, cluster: StallingCluster, tmp_pa
         assert "stay on the cluster; `confman-tui clean` removes them" in recorded.texts()
 
 
+@pytest.mark.heavy
 async def test_while_it_verifies(cluster: StallingCluster, tmp_path: Path) -> None:
     session, _ = session_on(cluster, tmp_path)
     session.settings = replace(session.settings, duration_s=0.3)
@@ -159,6 +160,7 @@ async def test_while_it_verifies(cluster: StallingCluster, tmp_path: Path) -> No
     assert result.verification.missed or result.verification.unread
 
 
+@pytest.mark.heavy
 async def test_while_no_node_leads(cluster: StallingCluster, tmp_path: Path) -> None:
     session, recorded = session_on(cluster, tmp_path)
     await session.open()
@@ -197,6 +199,7 @@ async def test_while_it_cleans(cluster: StallingCluster, tmp_path: Path) -> None
     assert session.exit_reasons.code == EXIT_LEFT
 
 
+@pytest.mark.heavy
 async def test_a_cleaning_that_gets_on_is_not_cut_short(
     cluster: StallingCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

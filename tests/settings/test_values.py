@@ -78,6 +78,7 @@ def test_steps_in_ascending_order_are_taken_and_in_any_other_refused(steps: set[
             assert "in ascending order" in _tried(parse, ",".join(map(str, wrong)))[1]
 
 
+@pytest.mark.heavy
 @given(st.text(max_size=40))
 def test_steps_of_any_text_give_numbers_or_one_sentence(text: str) -> None:
     value, error = _tried(values.ascending(values.payload, "10,1KB"), text)

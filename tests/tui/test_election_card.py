@@ -148,6 +148,7 @@ def test_an_election_has_one_card_from_its_first_step_to_its_recovery() -> None:
     assert "90 % 2.40 s" in cards[0].text
 
 
+@pytest.mark.heavy
 async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwards(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (120, 40), found=False) as board:
         lost = replace(measured(), new_leader=None, claim_s=None, serving_s=None, agree_s=None, first_write_s=None,

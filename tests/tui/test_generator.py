@@ -60,6 +60,7 @@ async def saturated(board: ScreenUnderTest) -> None:
     await board.emit(GeneratorLimitReached("read-10u", now + 3, BOUND), second(now + 4, engine_cpu=0.97, limit=BOUND))
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 50)])]
 )
@@ -141,6 +142,7 @@ async def test_the_details_say_why_and_the_means(tmp_path: Path) -> None:
             assert part in words, part
 
 
+@pytest.mark.heavy
 async def test_the_details_of_a_run_that_goes_on_give_the_last_second(tmp_path: Path) -> None:
     async with open_screen(tmp_path, (120, 60)) as board:
         now = board.clock.now
@@ -163,6 +165,7 @@ async def test_a_wide_header_shows_the_requests_in_flight(tmp_path: Path) -> Non
         assert "7 in flight, oldest 1.25 s" in board.lines()[0]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("size", [(80, 24), (120, 40), (200, 50)])
 async def test_cards_show_the_nodes_cpu(tmp_path: Path, size: tuple[int, int]) -> None:
     async with open_screen(tmp_path, size) as board:

@@ -692,6 +692,7 @@ async def test_the_drill_has_a_row_while_it_runs_and_afterwards(tmp_path: Path) 
             assert str(board.app.screen.query_one(Box).border_title) == "drill"
 
 
+@pytest.mark.heavy
 async def test_each_rounds_fault_is_named_whole(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         node = "http://127.0.0.1:61234"
@@ -708,6 +709,7 @@ async def test_each_rounds_fault_is_named_whole(tmp_path: Path) -> None:
             assert board.at_home()
 
 
+@pytest.mark.heavy
 async def test_a_nodes_return_is_shown_and_why_it_did_not_return(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await board.emit(screen_story.configuration())
@@ -767,6 +769,7 @@ async def test_a_cards_tooltip_explains_the_state_and_keeps_the_error_as_text(tm
         assert str(card.tooltip) == f"{screen_story.NODES[1]}: follower (follows the serving leader)"
 
 
+@pytest.mark.heavy
 async def test_remapped_keys_are_the_ones_that_are_named(tmp_path: Path) -> None:
     keymap = {"stop": "f9", "suite": "z", "run.write-10u": "j", "hold": "m", "quit": "Q"}
     async with open_screen(tmp_path, keymap=keymap) as board:

@@ -114,6 +114,7 @@ async def test_both_p99_are_seen_while_it_runs(size: tuple[int, int], tmp_path: 
         assert "12.3" in board.text()
 
 
+@pytest.mark.heavy
 async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await running(board, waiting=7)

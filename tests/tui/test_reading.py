@@ -154,6 +154,7 @@ async def test_a_held_view_shows_how_far_it_is_behind(tmp_path: Path) -> None:
         assert "2 events behind" in board.text()
 
 
+@pytest.mark.heavy
 async def test_an_idle_screen_shows_what_can_be_run_and_how_fast_the_nodes_answer(tmp_path: Path) -> None:
     async with open_screen(tmp_path, found=False) as board:
         await board.play(screen_story.election_run(T), until=T + 29)

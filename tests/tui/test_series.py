@@ -50,6 +50,7 @@ async def test_u_takes_several_users_or_payloads_warm_up_and_runs(tmp_path: Path
         assert board.asked("vary")[-1] == ("vary", (), (10, 1024, 1_048_576), 0.0, 1)
 
 
+@pytest.mark.heavy
 async def test_wrong_steps_are_reported_and_stay_in_the_field(tmp_path: Path) -> None:
     wrong = [
         ({"users": "10,1"}, "users: "),
@@ -89,6 +90,7 @@ async def test_the_header_and_the_dialog_say_what_the_next_runs_will_be(tmp_path
         assert "next runs: 10B,1KB,100KB" in board.text()
 
 
+@pytest.mark.heavy
 async def test_what_the_flags_took_the_dialog_takes_unchanged(tmp_path: Path) -> None:
     """And nothing is rounded on the way."""
     async with open_screen(tmp_path) as board:
@@ -108,6 +110,7 @@ async def test_what_the_flags_took_the_dialog_takes_unchanged(tmp_path: Path) ->
         assert board.asked("vary")[-1] == ("vary", (), (), 0.0, 1)
 
 
+@pytest.mark.heavy
 async def test_n_asks_for_the_sizes_and_starts_the_sweep_where_it_can(tmp_path: Path) -> None:
     async with open_screen(tmp_path, sweep_sizes=(100, 2000)) as board:
         await board.press("n")
@@ -155,6 +158,7 @@ async def test_much_data_is_seeded_only_after_a_yes(tmp_path: Path) -> None:
         assert board.asked("seed_after_all") == [("seed_after_all", volume)]
 
 
+@pytest.mark.heavy
 async def test_the_keys_can_be_remapped(tmp_path: Path) -> None:
     async with open_screen(tmp_path, keymap={"sweep": "z", "series": "m"}) as board:
         await board.press("z", "enter")
@@ -164,6 +168,7 @@ async def test_the_keys_can_be_remapped(tmp_path: Path) -> None:
         assert isinstance(board.app.screen, SeriesDialog)
 
 
+@pytest.mark.heavy
 async def test_the_graphs_open_at_the_end_and_again_with_g(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await board.press("g")
@@ -204,6 +209,7 @@ async def test_a_dialog_that_is_open_is_not_covered_by_the_end_of_a_series(tmp_p
         assert not isinstance(board.app.screen, SeriesDialog)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 60)])]
 )

@@ -30,6 +30,7 @@ def test_variables_of_another_terminal_are_dropped(given: dict[str, str], kept: 
     assert given.keys() & {"COLORTERM", "NO_COLOR"} == kept
 
 
+@pytest.mark.heavy
 @pytest.mark.skipif(shutil.which("tmux") is None, reason="needs tmux")
 async def test_in_tmux_its_buffer_gets_what_is_copied(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def tmux(*command: str) -> str:

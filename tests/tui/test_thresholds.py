@@ -128,6 +128,7 @@ async def test_after_the_run_the_row_stays_and_the_verdict_counts_them(tmp_path:
         assert str(held.verdict) == "failed: threshold broken"
 
 
+@pytest.mark.heavy
 async def test_the_details_show_thresholds_during_and_after_the_run(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await running(board, SLOW, WINDOW)

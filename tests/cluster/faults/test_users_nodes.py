@@ -140,6 +140,7 @@ def test_the_guard_outlives_what_a_terminal_sends() -> None:
         wait_for(lambda: not stopped(process))
 
 
+@pytest.mark.heavy
 def test_a_killed_guard_is_replaced_before_the_next_pause(control: UsersNodes) -> None:
     with listener() as (node, process):
         control.pause(node)

@@ -83,6 +83,7 @@ def mean_gap(times: list[float]) -> float:
     return (times[-1] - times[0]) / (len(times) - 1)
 
 
+@pytest.mark.heavy
 async def test_calm_beside_reads_it_polls_each_node_four_times_a_second_and_writes_nothing() -> None:
     async with watching() as watched:
         watched.observer.book(True)

@@ -181,6 +181,7 @@ def histories(draw: st.DrawFn) -> tuple[list[RegisterWrite], list[RegisterRead]]
     return writes, reads
 
 
+@pytest.mark.heavy
 @settings(max_examples=200, deadline=None)
 @given(histories())
 def test_reads_of_writes_with_unknown_outcome_change_no_verdict(

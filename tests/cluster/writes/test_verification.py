@@ -94,6 +94,7 @@ class TestOneWriteOfThirty:
 
     @pytest.mark.parametrize("nodes", [(0,), (1, 2)])
     @pytest.mark.parametrize("how", ["lose", "alter"])
+    @pytest.mark.heavy
     async def test_one_write_alone_is_found(self, nodes: tuple[int, ...], how: str) -> None:
         result = await verified(lambda trio: getattr(trio, how)(*lost_at(7), *nodes))
         assert (result.lost, result.diverged) == ((0, 1) if len(nodes) == 1 else (1, 0))
@@ -111,6 +112,7 @@ class TestOneWriteOfThirty:
         # it did not wait for all of the time
         assert 0.25 <= result.seconds < 60.0
 
+    @pytest.mark.heavy
     async def test_delayed_by_more_is_not(self) -> None:
         assert (await verified(lambda trio: trio.delay(*lost_at(7), 600.0, 2))).diverged == 1
         assert (await verified(lambda trio: trio.delay(*lost_at(7), 600.0, 1, 2))).lost == 1
@@ -141,6 +143,7 @@ def nth(number: int, verdict: str, keep: bool) -> PutRule:
     return rule
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("verdict", ["unknown", "reset", "hang"])
 async def test_unknown_and_present_is_recovered_and_absent_is_nothing(verdict: str) -> None:
     async with Trio(nth(5, verdict, keep=True)) as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:

@@ -252,6 +252,7 @@ def test_a_message_of_endless_parts_costs_its_sender_the_place_and_the_master_no
         assert "the run goes on" in said
 
 
+@pytest.mark.heavy
 def test_a_worker_whose_report_contradicts_its_requests_makes_the_figures_invalid(port: Port, server: Server) -> None:
     with port.joined(1) as (fake,):
         port.engine.set_targets(server.url, (server.url,))
@@ -264,6 +265,7 @@ def test_a_worker_whose_report_contradicts_its_requests_makes_the_figures_invali
         assert outcome.requests == server.control()["put"] > 0
 
 
+@pytest.mark.heavy
 def test_an_uninvited_worker_gets_no_share(port: Port, server: Server) -> None:
     """One more with the token than there are places, one with a made-up ticket, and one of another version."""
     with port.joined(1) as (fake,), ExitStack() as stack:

@@ -401,6 +401,7 @@ def bare(state: Path) -> Iterator[Engine]:
     assert engine.close(DEADLINE_S)
 
 
+@pytest.mark.heavy
 def test_logs_go_away_when_all_was_well(bare: Engine, server: Server, state: Path) -> None:
     bare.set_targets(server.url, (server.url,))
     assert run(bare, replace(plan(users=1, seconds=0.2), workers=1)).requests > 0

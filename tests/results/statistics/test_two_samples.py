@@ -35,6 +35,7 @@ def test_students_t_as_scipy_has_it(freedom: float, t: float, stats: ModuleType)
     assert t_probability(t, freedom) == pytest.approx(1 - expected, abs=1e-9)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("freedom", [1, 2.5, 8, 40])
 @pytest.mark.parametrize("confidence", [0.5, 0.9, 0.95, 0.999])
 def test_its_quantiles_too(freedom: float, confidence: float, stats: ModuleType) -> None:

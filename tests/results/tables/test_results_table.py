@@ -184,6 +184,7 @@ def test_the_verdict_on_the_writes(verification: Verification | None, said: str)
     assert said in " ".join(results_table([result_samples.result(verification=verification)]).split())
 
 
+@pytest.mark.heavy
 @settings(deadline=None)
 @given(
     st.integers(0, 2**63 - 1),

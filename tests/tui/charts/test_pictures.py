@@ -246,6 +246,7 @@ def test_cells_keep_their_content_while_the_axis_moves() -> None:
         assert before[7 + moved : 100] == after[7 : 100 - moved]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("width", [20, 28, 60, 120, 200])
 @pytest.mark.parametrize("span", SPANS)
 def test_lanes_have_the_width_asked_for(width: int, span: float) -> None:
@@ -264,6 +265,7 @@ def test_every_state_has_its_own_glyph_in_cards() -> None:
     assert len(set(STATE_GLYPHS.values())) == len(NodeState)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("width", [40, 57, 70, 111])
 def test_an_outage_is_as_wide_wherever_it_lies_and_hides_no_write_that_was_served(width: int) -> None:
     history = History()
@@ -426,6 +428,7 @@ def test_ansi_becomes_rows_of_whole_width() -> None:
 # Graphs
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("width", "height"), [(28, 6), (40, 8), (58, 14), (98, 22), (200, 30)])
 @pytest.mark.parametrize("span", [15.0, 60.0, 600.0])
 def test_graphs_fill_their_cells_exactly(width: int, height: int, span: float) -> None:

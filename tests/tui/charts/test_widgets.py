@@ -133,6 +133,7 @@ async def test_a_hidden_graph_asks_for_nothing_and_is_drawn_when_shown() -> None
         await until(lambda: drawn(graph))
 
 
+@pytest.mark.heavy
 async def test_only_what_changed_is_written(monkeypatch: pytest.MonkeyPatch) -> None:
     app = Board()
     async with app.run_test(size=(120, 40)) as pilot:
@@ -225,6 +226,7 @@ async def test_the_mouse_is_a_cursor_too() -> None:
         assert app.cursor is None
 
 
+@pytest.mark.heavy
 async def test_zoom_and_scroll_change_all_panes() -> None:
     app = Board()
     async with app.run_test(size=(120, 30)) as pilot:

@@ -137,14 +137,14 @@ async def test_neither_keys_nor_clicks_ask_the_session_for_anything(
 ) -> None:
     """Whatever they do live; and what would, is answered, which is no part of the recording."""
     async with open_replay(record(tmp_path, STORY)) as replay:
-        refuse = replay.app.source._refuse
+        sink = replay.app.source._sink
         asked: list[str] = []
 
-        def note() -> None:
+        def note(notice) -> None:
             asked.append("refused")
-            refuse()
+            sink(notice)
 
-        monkeypatch.setattr(replay.app.source, "_refuse", note)
+        monkeypatch.setattr(replay.app.source, "_sink", note)
         monkeypatch.setattr(replay.app.source, "preview_fault", lambda *_: asked.append("fault"))
         await replay.wait(48.0)
         own = {key for action in REPLAY.actions for key in action.key.split(",")}
