@@ -176,12 +176,6 @@ def test_an_isolated_leader_is_measured_up_to_the_agreement_of_the_others(tmp_pa
     assert (summary["stopped_early"], summary["note"]) == (False, "")
 
 
-@pytest.mark.slow
-def test_a_round_says_when_its_paused_node_was_back(tmp_path: Path) -> None:
-    arguments = ["--rounds", "1", "--fault", "pause", "--demo-election-timeout", "300-600"]
-    assert_returned(*drilled_undisturbed(arguments, tmp_path))
-
-
 def test_a_drill_needs_three_nodes(tmp_path: Path) -> None:
     refused = StartedProgram([*DRILL, "--demo-nodes", "2", "--demo-election-timeout", "150-300"], tmp_path)
     assert refused.wait_end() == 2

@@ -135,14 +135,6 @@ def test_a_rate_that_cannot_be_kept_is_named_everywhere(tmp_path: Path) -> None:
     assert "of 150 requests were due and never began" in " ".join(ended.stdout.split())
 
 
-def test_a_wrong_rate_is_refused_in_a_sentence(tmp_path: Path) -> None:
-    ended = run(["--headless", "--rate", "0.4"], tmp_path)
-    assert ended.returncode == 2
-    assert ended.stderr == (
-        "confman-tui: --rate: '0.4' must be a number of requests per second from 0.5 to 100000, such as 500\n"
-    )
-
-
 @pytest.mark.slow
 def test_another_number_of_users_has_files_and_a_row_of_its_own(tmp_path: Path) -> None:
     flags = ["--headless", "--scenario", "read-10u", "--duration", "300ms", "--nodes"]

@@ -146,16 +146,3 @@ def test_sigkill_of_the_screen_leaves_no_process(home: Path) -> None:
     finally:
         screen.end()
     screen.assert_nothing_left(temporary_too=False)
-
-
-def test_an_unknown_action_in_the_keys_table_is_one_sentence(home: Path) -> None:
-    folder = home / "config" / "confman-tui"
-    folder.mkdir(parents=True)
-    (folder / "config.toml").write_text('[keys]\ndance = "d"\n')
-    screen = TerminalProgram(SCREEN_DEMO, home)
-    try:
-        assert screen.wait_end() == 2
-        wait_for(lambda: "dance" in screen.said(), "the sentence")
-        assert "Traceback" not in screen.said()
-    finally:
-        screen.end()

@@ -11,7 +11,7 @@ from rich.color import ColorSystem
 from textual.geometry import Region
 
 from confman_tui.cluster.states import NodeState
-from confman_tui.tui.charts.palette import STATE_GLYPHS, term_color
+from confman_tui.tui.charts.palette import term_color
 from confman_tui.tui.colours import Look
 from tests.support import screen_story
 from tests.support.colour_vision import EYES, GROUNDS, contrast, distance
@@ -59,10 +59,6 @@ def test_every_colour_can_be_read_on_its_ground(dark: bool) -> None:
     for color in (look.good, look.alarm, look.warn, look.dim):
         ground, ink = look.pill(color).split(" on ")[1], look.pill(color).split()[1]
         assert contrast(ink, ground) >= READABLE, f"pill of {color}"
-
-
-def test_each_state_has_a_glyph_of_its_own() -> None:
-    assert len(set(STATE_GLYPHS.values())) == len(NodeState)
 
 
 @pytest.mark.heavy

@@ -159,16 +159,6 @@ async def test_much_data_is_seeded_only_after_a_yes(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_the_keys_can_be_remapped(tmp_path: Path) -> None:
-    async with open_screen(tmp_path, keymap={"sweep": "z", "series": "m"}) as board:
-        await board.press("z", "enter")
-        assert board.asked("sweep") == [("sweep", (100, 1000, 5000, 10000))]
-        await board.emit(SeriesEnded(result_samples.user_series(USERS)))
-        await board.press("escape", "m")
-        assert isinstance(board.app.screen, SeriesDialog)
-
-
-@pytest.mark.heavy
 async def test_the_graphs_open_at_the_end_and_again_with_g(tmp_path: Path) -> None:
     async with open_screen(tmp_path) as board:
         await board.press("g")

@@ -238,9 +238,6 @@ async def test_its_process_hides_the_key_and_ends_with_it(demo: DemoCluster, mon
     assert not psutil.pid_exists(pid)
 
 
-CRASH = '{"type":"ObserverCrashed","error":"no sockets left"}'
-
-
 @pytest.mark.parametrize(
     ("command", "words"),
     [

@@ -22,7 +22,6 @@ from tests.support.waiting import DEADLINE_S, wait_for
 
 TOKEN = "0123456789abcdeffedcba9876543210"
 HEARTBEAT = {"state": "ready", "current_cpu_usage": 1.0, "current_memory_usage": 1}
-Tamper = Callable[[socket.socket, bytes], None]
 
 
 class Between:

@@ -142,9 +142,6 @@ def test_a_throughput_of_none_breaks_a_window() -> None:
     assert run.second() == [BROKEN]
 
 
-LATENCIES = st.lists(st.integers(1, 5000), max_size=30)
-
-
 @settings(max_examples=30)
 @given(
     st.lists(
