@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import warnings
 from collections import Counter
 from collections.abc import Iterable, Mapping
 
-from hdrh.histogram import HdrHistogram
-
 from confman_tui.core.percentiles import nearest_ranks
+
+with warnings.catch_warnings():
+    # Python 3.14 warns of the layout of hdrhistogram's structures, which is the one that it wants.
+    warnings.filterwarnings("ignore", "Due to '_pack_'", DeprecationWarning)
+    from hdrh.histogram import HdrHistogram
+    from hdrh.log import HistogramLogWriter as HistogramLogWriter
 
 LOWEST_US = 1
 HIGHEST_US = 60_000_000

@@ -15,8 +15,6 @@ from tests.support.keys import ADMIN
 from tests.support.program import PROGRAM, StartedProgram, environment
 from tests.support.waiting import DEADLINE_S
 
-pytestmark = pytest.mark.heavy
-
 HEADERS = {"X-Api-Key": ADMIN}
 
 
@@ -53,6 +51,7 @@ def assert_cleaned(url: str) -> None:
         *("2>/dev/full", "<&- >&- 2>&-", "| head -1"),
     ],
 )
+@pytest.mark.heavy
 def test_a_stream_that_is_closed_or_left_ends_nothing(redirection: str, url: str, tmp_path: Path) -> None:
     ended = shell(redirection, url, tmp_path)
     assert ended.returncode == 0, ended.stderr
@@ -61,6 +60,7 @@ def test_a_stream_that_is_closed_or_left_ends_nothing(redirection: str, url: str
     assert_cleaned(url)
 
 
+@pytest.mark.heavy
 def test_a_result_that_can_not_be_written_is_reported(url: str, tmp_path: Path) -> None:
     ended = shell(">/dev/full", url, tmp_path)
     assert ended.returncode == 2
@@ -69,6 +69,7 @@ def test_a_result_that_can_not_be_written_is_reported(url: str, tmp_path: Path) 
     assert_cleaned(url)
 
 
+@pytest.mark.heavy
 def test_a_scenario_without_any_success_is_exit_1(url: str, tmp_path: Path) -> None:
     """Somebody removes the seeded keys during the first scenario: the second finds none of them."""
     arguments = ["--headless", "--nodes", url, "--scenario", "read-1u", "--scenario", "read-10u", "--duration", "1"]
@@ -113,6 +114,7 @@ os.execv(sys.argv[1], sys.argv[1:])
 """Starts a program whose files can't grow beyond 6,200 bytes: to it, the disk is full then."""
 
 
+@pytest.mark.heavy
 def test_results_that_find_no_room_are_exit_12_and_the_figures_are_printed(url: str, tmp_path: Path) -> None:
     arguments = [*PROGRAM, "--headless", "--json", "--nodes", url, "--scenario", "write-1u", "--duration", "300ms"]
     ended = subprocess.run(
@@ -134,6 +136,7 @@ def test_results_that_find_no_room_are_exit_12_and_the_figures_are_printed(url: 
     assert_cleaned(url)
 
 
+@pytest.mark.heavy
 def test_a_folder_that_is_gone_when_a_run_begins_costs_no_figures(url: str, tmp_path: Path) -> None:
     names = ("write-1u", "read-1u")
     arguments = ["--headless", "--json", "--nodes", url, "--duration", "700ms"]

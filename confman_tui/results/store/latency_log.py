@@ -12,9 +12,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import TextIO
 
-from hdrh.log import HistogramLogWriter
-
-from confman_tui.load.histogram import histogram_of
+from confman_tui.load.histogram import HistogramLogWriter, histogram_of
 from confman_tui.results.files.output_folder import os_error_text
 
 READ_LOG, WRITE_LOG = "read.hlog", "write.hlog"
