@@ -13,7 +13,7 @@ from confman_tui.results.statistics.repeats import added_verdicts, typical
 from confman_tui.results.tables.model import Tone
 from confman_tui.results.tables.series_table import verdict_of as shape_of
 from confman_tui.results.verdict import State, Verdict, verdict_of
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.fault_kinds import DONE
 
 TONES: dict[State, Tone] = {
     State.PASSED: "good",
@@ -21,7 +21,6 @@ TONES: dict[State, Tone] = {
     State.MARKED: "warn",
     State.NOT_JUDGED: "warn",
 }
-_DONE = {FaultKind.KILL: "killed", FaultKind.PAUSE: "paused", FaultKind.ISOLATE: "isolated"}
 _BY = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
 
 
@@ -75,7 +74,7 @@ def _unrest(result: ScenarioResult) -> Iterator[str]:
 def _cause(election: Election) -> str:
     fault = election.fault
     if fault is not None:
-        return f"{_DONE.get(fault.kind, str(fault.kind))} {_BY.get(fault.by, f'by {fault.by}')}"
+        return f"{DONE[fault.kind]} {_BY.get(fault.by, f'by {fault.by}')}"
     return "" if election.cause in (None, ElectionCause.UNKNOWN) else str(election.cause.words)
 
 

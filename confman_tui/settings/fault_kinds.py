@@ -30,6 +30,19 @@ class FaultKind(StrEnum):
     """A share of the messages that other nodes send to it is lost (demo cluster only)."""
 
 
+DONE = {
+    FaultKind.KILL: "killed",
+    FaultKind.PAUSE: "paused",
+    FaultKind.RESUME: "resumed",
+    FaultKind.ISOLATE: "isolated",
+    FaultKind.HEAL: "healed",
+    FaultKind.RESTART: "restarted",
+    FaultKind.MUTE: "muted",
+    FaultKind.DEAFEN: "deafened",
+    FaultKind.SLOW: "slowed",
+    FaultKind.LOSE: "losing messages",
+}
+"""What a node is after each."""
 USUAL = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE)
 """Kinds offered in dialogs; the others are only available by name (``--fault``, ``--faults``)."""
 ONE_WAY = (FaultKind.MUTE, FaultKind.DEAFEN)

@@ -10,18 +10,9 @@ from confman_tui.cluster.elections import Fault, FaultCommand, FaultKind
 from confman_tui.cluster.faults.control import FaultRefusedError, NodeControl
 from confman_tui.cluster.node_names import short_names
 from confman_tui.core.clock import Clock, now
-from confman_tui.settings.fault_kinds import AWAY, LINKS, UNDONE_BY, USUAL_DELAY_S, USUAL_LOSS
+from confman_tui.settings.fault_kinds import AWAY, DONE, LINKS, UNDONE_BY, USUAL_DELAY_S, USUAL_LOSS
 from confman_tui.settings.fault_means import FaultMeans
 
-_HURT = {
-    FaultKind.KILL: "killed",
-    FaultKind.PAUSE: "paused",
-    FaultKind.ISOLATE: "isolated",
-    FaultKind.MUTE: "muted",
-    FaultKind.DEAFEN: "deafened",
-    FaultKind.SLOW: "slowed",
-    FaultKind.LOSE: "made to lose messages",
-}
 _NOTICED_S = 3.0
 """Within this time, polling notices that a node was killed or paused."""
 
@@ -96,7 +87,7 @@ class FaultInjector:
         """
         with self._lock:
             self._check(kind, node)
-            hurts, majority = kind in _HURT, len(self._nodes) // 2 + 1
+            hurts, majority = kind in UNDONE_BY, len(self._nodes) // 2 + 1
             target = self._control.describe(node, kind) if hurts else self._names[node]
             serving = self._serving()
             left = len([one for one in serving if one != node])
@@ -157,7 +148,7 @@ class FaultInjector:
             ended = [one for one in standing.values() if UNDONE_BY[one.kind] is fault.kind]
         for one in ended:
             del standing[one.kind]
-        if fault.kind in _HURT:
+        if fault.kind in UNDONE_BY:
             standing[fault.kind] = fault
         elif fault.command is not None:
             self._undoing.append((fault.command, ended))
@@ -206,16 +197,16 @@ class FaultInjector:
         if why := self._means.why_not(kind):
             raise FaultRefusedError(f"{name}: {why}")
         standing = self._standing.get(node, {})
-        if kind not in _HURT:
+        if kind not in UNDONE_BY:
             ended = kind is FaultKind.RESTART and node in self._ended()
             if not ended and not any(UNDONE_BY[hurt] is kind for hurt in standing):
-                hurt = next(word for fault, word in _HURT.items() if UNDONE_BY[fault] is kind)
+                hurt = next(DONE[fault] for fault, undoing in UNDONE_BY.items() if undoing is kind)
                 raise FaultRefusedError(f"{name} was not {hurt} from here, so there is nothing to undo")
             return
         if FaultKind.KILL in standing:
             raise FaultRefusedError(f"{name} was killed already: bring it back first")
         if kind in standing:
-            raise FaultRefusedError(f"{name} is {_HURT[kind]} already")
+            raise FaultRefusedError(f"{name} is {DONE[kind]} already")
         if self._away(node):
             return  # the node is already away, so the cluster loses nothing more
         serving = self._serving()

@@ -15,7 +15,7 @@ RED, GREY = "#d2463c", "#7b8694"
 _ROLES = {
     "#2b7fc3": "writes ok all",
     "#12917a": "reads p95",
-    "#c07516": "asked uncorrected knee",
+    "#c07516": "asked uncorrected knee election",
     "#3d8fd6": "p50",
     "#c2571a": "p99",
     "#8f5cc4": "p99.9",

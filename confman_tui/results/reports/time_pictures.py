@@ -42,7 +42,8 @@ def _axis(length_s: float) -> Axis:
 def _marks(story: Story) -> tuple[Mark, ...]:
     warmup = [Mark(0.0, "warm-up, left out", "warmup", story.warmup_s)] if story.warmup_s else []
     gaps = [Mark(gap.start_s, gap.tip, "gap", gap.end_s) for gap in story.gaps]
-    return (*warmup, *gaps, *(Mark(flag.at_s, flag.text, "fault") for flag in story.flags if flag.kind == "fault"))
+    lines = [Mark(flag.at_s, flag.text, flag.kind) for flag in story.flags if flag.kind in ("fault", "election")]
+    return (*warmup, *gaps, *lines)
 
 
 def throughput(story: Story) -> Graph:

@@ -10,7 +10,7 @@ from textual.content import Content
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import FAILED_STATES, STATE_WORDS, NodeState, NodeView
-from confman_tui.settings.fault_kinds import amount_words
+from confman_tui.settings.fault_kinds import DONE, amount_words
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.charts.spark import sparkline
@@ -23,18 +23,6 @@ from confman_tui.tui.widgets.card_metrics import metrics_line
 from confman_tui.tui.widgets.lines import Lines
 
 _SERVING_WORD = {NodeState.LEADER: "LEADER"}
-_DONE_WORDS = {
-    FaultKind.KILL: "killed",
-    FaultKind.PAUSE: "paused",
-    FaultKind.RESUME: "resumed",
-    FaultKind.ISOLATE: "isolated",
-    FaultKind.HEAL: "healed",
-    FaultKind.RESTART: "restarted",
-    FaultKind.MUTE: "muted",
-    FaultKind.DEAFEN: "deafened",
-    FaultKind.SLOW: "slowed",
-    FaultKind.LOSE: "losing messages",
-}
 _UNDONE = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
 HEAD_WIDTH, ALIGNED_WIDTH = 22, 76
 """From this width on, the facts of all lines start in the same column."""
@@ -207,7 +195,7 @@ def _done(frame: Frame, node: str) -> str:
     if fault.kind in _UNDONE and ago > KEEP_UNDONE_S:
         return ""
     amount = amount_words(fault.kind, fault.amount)
-    done = _DONE_WORDS[fault.kind] + (f" {amount}" if amount else "")
+    done = DONE[fault.kind] + (f" {amount}" if amount else "")
     return f"{done} by {clean(fault.by, 20)} {numbers.minutes(ago)} ago"
 
 
