@@ -153,7 +153,7 @@ def command_of(cluster: ClusterUnderTest, folder: Path, *more: str) -> list[str]
     """The program on that cluster."""
     return [
         *(sys.executable, "-m", "confman_tui", "--host", cluster.nodes[0], "--nodes", ",".join(cluster.nodes)),
-        *("--system", cluster.system, "--output-dir", str(folder / "results"), *more),
+        *("--output-dir", str(folder / "results"), *more),
     ]
 
 

@@ -82,7 +82,11 @@ def read_json(path: Path, what: str) -> Any:
         data = path.read_bytes()
     except OSError as error:
         raise ResultsError(f"{path} can't be read: {os_error_text(error)}") from error
-    return json.loads(decoded(data))
+    try:
+        return msgspec.json.decode(data)
+    except ValueError:
+        # slower, but it reads NaN and what editors save
+        return json.loads(decoded(data))
 
 
 def from_json(fields: object, kind: type[_T]) -> _T:
@@ -94,15 +98,17 @@ def from_json(fields: object, kind: type[_T]) -> _T:
 
 def _check_numbers(value: Any) -> None:
     """Raise ValueError for a number out of all range. All whole numbers of the model are counts."""
-    if isinstance(value, float) and not abs(value) <= _LARGEST_NUMBER:
-        raise ValueError("no number that this program could have written")
-    if isinstance(value, int) and not 0 <= value <= _LARGEST_NUMBER:
-        raise ValueError("no count that this program could have written")
-    if isinstance(value, dict):
-        value = list(value.values())
-    if isinstance(value, list | tuple):
-        for item in value:
-            _check_numbers(item)
+    items = [value]
+    for item in items:
+        kind = type(item)
+        if kind is int:
+            if not 0 <= item <= _LARGEST_NUMBER:
+                raise ValueError("no count that this program could have written")
+        elif kind is float:
+            if not abs(item) <= _LARGEST_NUMBER:
+                raise ValueError("no number that this program could have written")
+        elif kind in (dict, list, tuple):
+            items += item.values() if kind is dict else item
 
 
 def is_other_document(error: BaseException) -> bool:
