@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import json
+import stat
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
@@ -73,11 +74,10 @@ def read_json(path: Path, what: str) -> Any:
         ValueError, RecursionError: it is not JSON.
     """
     try:
-        if not path.is_file():
-            # reading a pipe would block; a missing file is reported below
-            path.stat()
+        found = path.stat()
+        if not stat.S_ISREG(found.st_mode):  # reading a pipe would block
             raise ResultsError(f"{path} is not an ordinary file")
-        if path.stat().st_size > _LARGEST_FILE:
+        if found.st_size > _LARGEST_FILE:
             raise ResultsError(f"{path} is larger than any {what} of confman-tui")
         data = path.read_bytes()
     except OSError as error:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import os
 import shutil
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
@@ -51,13 +53,13 @@ class StoredRun:
         Raises:
             ResultsError: the run has no such file.
         """
-        for suffix in ("", ".part"):
-            if (plain := self.folder / (kind + suffix)).is_file():
-                return plain
-            for separator in "_-":
-                found = sorted(self.folder.glob(f"[!.]*{separator}{kind}{suffix}"))
-                if found:
-                    return found[0]
+        with contextlib.suppress(OSError):
+            names = sorted(name for name in os.listdir(self.folder) if not name.startswith("."))  # noqa: PTH208
+            for wanted in (kind, f"{kind}.part"):
+                if wanted in names and (self.folder / wanted).is_file():
+                    return self.folder / wanted
+                if found := [name for separator in "_-" for name in names if name.endswith(separator + wanted)]:
+                    return self.folder / found[0]
         raise ResultsError(f"{self.folder} holds no {kind}")
 
     def result(self) -> ScenarioResult | None:
