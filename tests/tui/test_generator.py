@@ -137,7 +137,7 @@ async def test_the_details_say_why_and_the_means(tmp_path: Path) -> None:
         words = " ".join(board.text().split())
         for part in (
             "for 5 s, not the cluster's limit", "cpu load's thread, % 95 97", "lag screen's loop, ms 1.50 12.2",
-            "oldest in flight, s 0.50 1.25", "cpu worker-1, % 50 75", "cpu :6100, % 25 50", "--workers 1 or more",
+            "longest in flight, s 0.50 1.25", "cpu worker-1, % 50 75", "cpu :6100, % 25 50", "--workers 1 or more",
         ):  # fmt: skip
             assert part in words, part
 
@@ -153,7 +153,7 @@ async def test_the_details_of_a_run_that_goes_on_give_the_last_second(tmp_path: 
         words = " ".join(board.text().split())
         for part in (
             "cpu load's thread, % 44", "cpu all cores, % 60", "lag screen's loop, ms 1.0", "in flight 7.0",
-            "oldest in flight, s 1.25", "cpu worker-1, % 50", "cpu :6200, % 24",
+            "longest in flight, s 1.25", "cpu worker-1, % 50", "cpu :6200, % 24",
         ):  # fmt: skip
             assert part in words, part
 

@@ -43,7 +43,7 @@ _GAUGE_WORDS = {
     "conductor_lag_ms": "lag session's loop, ms",
     "screen_lag_ms": "lag screen's loop, ms",
     "in_flight": "in flight",
-    "oldest_in_flight_s": "oldest in flight, s",
+    "oldest_in_flight_s": "longest in flight, s",
 }
 _MOST_TEXTS = 20
 

@@ -74,7 +74,8 @@ class RunRow:
         }
         said = words.get(self.mood)
         if said is None and self.manifest is not None:
-            said = clean(self.manifest.figures.verdict, 80)
+            # the glyph says the state where the reason needs the room
+            said = "passed" if self.mood is Mood.GOOD else clean(self.manifest.figures.verdict, 80)
         return said or ""
 
 

@@ -78,7 +78,7 @@ async def test_h_shows_the_runs_newest_first_and_what_is_asked_is_seen_whole(
                 assert words in text
             assert text.count("write-10u") >= 3
             if size[0] >= 120:
-                for words in ("before the fix", "205.9", "1.62 s", "req/s", "no writes", "verdict", "ok"):
+                for words in ("before the fix", "205.9", "1.62 s", "req/s", "no writes", "verdict", "passed"):
                     assert words in text
             await board.press("l")
             assert "esc  not now" in board.text()

@@ -36,7 +36,7 @@ DAMAGED = RunRow("2025-11-24T16.00.00-write-1u-small", None, "/x/run.json is bro
 @pytest.mark.parametrize(
     ("made", "mood", "words"),
     [
-        (row(figures=GOOD), Mood.GOOD, "ok"),
+        (row(figures=GOOD), Mood.GOOD, "passed"),
         (row(figures=Figures(lost=2, verdict="2 lost")), Mood.BROKEN, "2 lost"),
         (row(figures=Figures(verdict="no success")), Mood.BROKEN, "no success"),
         (row(figures=Figures(verdict="generator-bound")), Mood.DOUBTFUL, "generator-bound"),
