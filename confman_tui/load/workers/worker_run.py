@@ -207,7 +207,8 @@ class WorkerRun(Run):
         second.worker_cpu = {self._share.name: process_share}
         wait = waited_s(threading.get_native_id())
         if wait is not None and self._wait_then is not None:
-            second.worker_wait = {self._share.name: (wait - self._wait_then) / seconds}
+            # the kernel counts a wait when it ends, also the part of it that lay in the second before
+            second.worker_wait = {self._share.name: min(1.0, (wait - self._wait_then) / seconds)}
         self._wait_then = wait
         self._requests += second.requests
         started = self._began
