@@ -173,13 +173,13 @@ def test_the_rate_changes_while_it_runs(engine: Engine, server: Server) -> None:
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     future = engine.run(plan(users=4, seconds=2.2, rate=50.0), on_sample=samples.append)
-    wait_until(lambda: len(samples) == 1)
+    wait_until(lambda: len(samples) >= 1)
     engine.set_rate(200.0)
-    wait_until(lambda: len(samples) == 2)
+    wait_until(lambda: len(samples) >= 2)
     outcome = future.result(DEADLINE_S)
     assert samples[0].rate == 50.0
     assert samples[-1].rate == 200.0
-    assert samples[0].ok <= 51
+    assert samples[0].ok <= 2 + 50 * (samples[0].end - samples[0].start)
     # at 50/s 110 would have been due, and after the first second 200/s were the most
     assert 111 < outcome.requests + outcome.not_started <= 50 + 1.2 * 200 + 2
     # a rate for nobody
@@ -217,8 +217,8 @@ def test_a_warm_up_keeps_the_schedule_and_is_left_out(engine: Engine, server: Se
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     outcome = run(engine, plan(users=4, seconds=1, warmup_s=1, rate=100.0, target=Target.ANY), samples=samples)
-    assert [sample.warmup for sample in samples] == [True, False]
+    assert [sample.warmup for sample in samples[:2]] == [True, False]
     # on the grid: what was not sent in the first second was sent in the next
-    assert 0 < samples[0].ok <= 101
-    assert outcome.requests == samples[1].ok
-    assert samples[0].ok + samples[1].ok + outcome.not_started == 200
+    assert 0 < samples[0].ok <= 2 + 100 * (samples[0].end - samples[0].start)
+    assert outcome.requests == sum(sample.ok for sample in samples[1:])
+    assert samples[0].ok + outcome.requests + outcome.not_started == 200

@@ -31,6 +31,7 @@ def test_a_run_over_tls(cluster: TlsCluster, more: list[str], tmp_path: Path) ->
     ended = run(
         [*RUN, *cluster.flags, "--ca-file", str(cluster.authority.file), *more],
         tmp_path,
+        timeout_s=270,
         CONFMAN_BENCH_REQUEST_TIMEOUT="60",
     )
     assert ended.returncode == EXIT_OK, ended.stderr

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import selectors
+import socket
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
@@ -43,6 +44,10 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     def time(self) -> float:
         """Seconds, which only waiting moves."""
         return self._seconds
+
+    async def getaddrinfo(self, host, port, **hints):
+        """Not on a thread, which the time would not wait for."""
+        return socket.getaddrinfo(host, port, **hints)
 
     def _move(self, seconds: float) -> None:
         self._seconds += seconds

@@ -79,7 +79,7 @@ def tls_cluster(folder: Path) -> Iterator[TlsCluster]:
             log = nodes.enter_context((data / "node.log").open("ab"))
             process = start("tests.support.tls_node", name, str(data), str(certificate), output=log.fileno())
             nodes.callback(process.end, 0.0)
-            process.send(NodeOptions(name, urls, (150, 300), COMPACT_AFTER, True))
+            process.send(NodeOptions(name, urls, (1000, 3000), COMPACT_AFTER, True))
         cluster = TlsCluster(tuple(urls.values()), authority)
         wait_for(lambda: asyncio.run(_is_ready(cluster)), lambda: (folder / "node-1/node.log").read_text(), DEADLINE_S)
         yield cluster
