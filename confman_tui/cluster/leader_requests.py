@@ -24,6 +24,10 @@ _LOOK_S = 0.1
 """Seconds between checks whether a request's node still leads and whether a stop was requested."""
 _GRACE_S = 0.4
 """How long requests in progress may continue after a stop (and after `finish_s`)."""
+_FIRST_AT_ONCE = 4
+_BRISK_S = 1.0
+"""Each piece of work that is done within this time lets one more run at once. A slow cluster that got them all from the
+start would answer none in time, and get them all again."""
 
 
 class StoppedError(Exception):
@@ -129,7 +133,7 @@ class LeaderRequests:
             pass
 
     async def each(self, items: Iterable[T], work: Callable[[T], Awaitable[None]], concurrency: int) -> None:
-        """Do ``work`` for each item, ``concurrency`` at a time. The first error ends all work, and is raised once
+        """Do ``work`` for each item, up to ``concurrency`` at a time. The first error ends all work, and is raised once
         nothing runs any more. After a stop, work in progress gets a second to finish, so that its outcome is known.
 
         Raises:
@@ -138,14 +142,20 @@ class LeaderRequests:
         """
         rest = iter(items)
         stopped = False
+        admitted, clock = asyncio.Semaphore(_FIRST_AT_ONCE), asyncio.get_running_loop().time
 
         async def worker() -> None:
             nonlocal stopped
             try:
+                await admitted.acquire()
                 for item in rest:
+                    began = clock()
                     await work(item)
+                    if clock() - began < _BRISK_S:
+                        admitted.release()
             except StoppedError:
                 stopped = True
+            admitted.release()
 
         tasks = [asyncio.create_task(worker()) for _ in range(concurrency)]
         hurry = asyncio.create_task(self._cut_short(tasks))

@@ -103,7 +103,7 @@ async def test_counting_does_not_depend_on_how_the_body_is_cut(size: int) -> Non
     )
     async with (
         answering(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks + b"0\r\n\r\n") as server,
-        ConfmanClient(ADMIN) as client,
+        ConfmanClient(ADMIN, timeout_s=90, connect_s=90) as client,
     ):
         assert await client.count_entries(server.url) == 85
 

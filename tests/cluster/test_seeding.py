@@ -19,6 +19,7 @@ from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.settings.tiers import PROBE_NAMESPACE, TIERS, Tier, namespaces_of
 from tests.support.keys import READER
+from tests.support.stepped_loop import run_stepped
 from tests.support.waiting import DEADLINE_S
 from tests.support.watched_cluster import watched_client
 
@@ -328,3 +329,20 @@ async def test_a_leader_that_stays_unknown_is_given_up_when_the_time_is_over() -
     known = iter(["silent"])
     with pytest.raises(ClusterError, match="the leader was lost with a request in progress"):
         await LeaderRequests(lambda: next(known, None), patience_s=0.2).do(ask)
+
+
+@pytest.mark.parametrize(("seconds", "most"), [(0.1, 64), (2.0, 4)])
+def test_only_a_cluster_that_answers_briskly_gets_many_requests_at_once(seconds, most):
+    running, counts = set(), []
+
+    async def work(item):
+        running.add(item)
+        counts.append(len(running))
+        await asyncio.sleep(seconds)
+        running.remove(item)
+
+    async def main():
+        await LeaderRequests(lambda: None).each(range(200), work, 64)
+
+    run_stepped(main())
+    assert (len(counts), max(counts)) == (200, most)

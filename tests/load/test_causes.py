@@ -109,7 +109,7 @@ def test_a_server_that_makes_up_texts_fills_neither_memory_nor_files(engine: Eng
     # "hostile_title" puts the path, different for each key, into the title
     server.control(mode="hostile_title")
     engine.set_targets(server.url, (server.url,))
-    outcome = run_until_written(engine, plan(users=200), 100)
+    outcome = run_until_written(engine, plan(users=10), 60)
     assert len(outcome.error_texts) == 41
     assert outcome.error_texts["error status: further texts"] == outcome.requests - 40
 

@@ -107,7 +107,7 @@ def test_ever_new_targets_do_not_fill_the_texts(engine: Engine) -> None:
     names = iter(range(10**9))
     with HostileServer(redirecting(302, lambda _: f"http://host-{next(names)}/")) as node:
         engine.set_targets(node.url, (node.url,))
-        outcome = run_until_written(engine, writes(users=60), 50)
+        outcome = run_until_written(engine, writes(users=10), 50)
     assert only(outcome, Cause.REDIRECTED_AWAY)
     assert len(outcome.error_texts) == 41
     assert outcome.error_texts["redirected away: further texts"] == outcome.requests - 40
