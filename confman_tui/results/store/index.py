@@ -68,6 +68,15 @@ def indexed(runs: Path, read: Callable[[Path], Manifest] = read_manifest) -> Ind
             return _in_step(database, runs, stamps, read, problems)
 
 
+def _lacks_manifest(folder: Path) -> bool:
+    """False for a folder that another program is just making or removing."""
+    try:
+        names = [path.name for path in folder.glob("[!.]*")]
+    except FileNotFoundError:
+        return False
+    return bool(names) and FILE_NAME not in names
+
+
 def _stamps(runs: Path, problems: list[str]) -> dict[str, str]:
     """A stamp for each run folder that changes with its manifest. Those without one are a problem."""
     found: dict[str, str] = {}
@@ -79,7 +88,7 @@ def _stamps(runs: Path, problems: list[str]) -> dict[str, str]:
                 except NotADirectoryError:
                     continue
                 except FileNotFoundError:
-                    if any(Path(entry.path).glob("[!.]*")):  # none in a folder that is being made or removed
+                    if _lacks_manifest(Path(entry.path)):
                         problems.append(f"{entry.path} holds no {FILE_NAME}, so the run is left out")
                     continue
                 except OSError as error:
