@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.support import program
+from tests.support.disturbed import DISTURBED, DRILLS
 from tests.support.hosts import CUT, OWN, URLS, Hosts, are_possible
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -34,7 +35,7 @@ def started(hosts, tool, *arguments):
     """The program with the recipe for this tool as its settings file."""
     (recipe,) = [block for block in re.findall(r"```toml\n(.*?)```", PAGE, re.S) if f'"{tool} ' in block]
     home = hosts.folder.parent
-    (home / "config/confman-tui").mkdir(parents=True)
+    (home / "config/confman-tui").mkdir(parents=True, exist_ok=True)
     (home / "config/confman-tui/config.toml").write_text(recipe)
     flags = [*arguments, "--nodes", ",".join(URLS), "--yes", "--json"]
     return program.StartedProgram(flags, home, PATH=f"{hosts.folder}:{os.environ['PATH']}")
@@ -44,8 +45,12 @@ def started(hosts, tool, *arguments):
 def test_a_drill_over_slow_links_is_judged_and_loses_nothing(hosts, how):
     assert CUT in PAGE
     tool, fault = how.split()
-    drill = started(hosts, tool, "drill", "--rounds", "1", "--fault", fault)
-    assert drill.wait_end(2 * DEADLINE_S) == 0, drill.said()
+    for _ in range(DRILLS):
+        drill = started(hosts, tool, "drill", "--rounds", "1", "--fault", fault)
+        code = drill.wait_end(2 * DEADLINE_S)
+        if code != 1 or not any(words in drill.said() for words in DISTURBED):
+            break
+    assert code == 0, drill.said()
     document = json.loads(drill.output.read_text())
     (row,) = document["rounds"]
     assert row["judged"]

@@ -16,6 +16,7 @@ from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import resolve
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.start_options import UiOptions
+from tests.support.disturbed import DISTURBED, DRILLS
 from tests.support.program import SUITE, StartedProgram
 from tests.support.waiting import DEADLINE_S, until
 
@@ -26,11 +27,15 @@ FLAGS = ["--demo", "--system", "etcd", "--demo-election-timeout", "300-600", "--
 
 def document_of(arguments: list[str], home: Path) -> dict[str, Any]:
     """What the program printed, once it ended without any complaint and left nothing."""
-    started = StartedProgram([*arguments, *FLAGS], home)
-    try:
-        assert started.wait_end(2 * DEADLINE_S) == 0, started.said()
-    finally:
-        started.process.kill()
+    for _ in range(DRILLS):
+        started = StartedProgram([*arguments, *FLAGS], home)
+        try:
+            code = started.wait_end(2 * DEADLINE_S)
+        finally:
+            started.process.kill()
+        if code != 1 or not any(words in started.said() for words in DISTURBED):
+            break
+    assert code == 0, started.said()
     started.assert_nothing_left()
     document: dict[str, Any] = json.loads(started.output.read_text())
     return document

@@ -5,7 +5,6 @@ from __future__ import annotations
 import csv
 import json
 import signal
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -17,6 +16,7 @@ from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.formatting import short_seconds
 from confman_tui.results.store.run_store import RunStore
 from tests.support.agreement import fault_seconds, gaps_around, tolerance
+from tests.support.disturbed import DISTURBED, undisturbed
 from tests.support.observed_drill import DRILL, observed_drill
 from tests.support.program import StartedProgram
 from tests.support.ready_cluster import ready_cluster
@@ -70,28 +70,6 @@ def assert_kept(document: dict[str, Any], home: Path) -> None:
     }
     assert all(round_.ok_per_tenth for round_ in drill.rounds)
     assert load.outcome.writes_ok > 0
-
-
-DISTURBED = (
-    " not judged: too few writes",
-    " not judged: the leader was lost before the fault",
-    "no node leads, so there is no leader to kill",
-)
-"""What a drill says of a machine that other programs keep so busy that a round of it proves nothing."""
-DRILLS = 6
-"""Tries of a drill that the machine disturbs."""
-
-
-def undisturbed(drill: Callable[[Path], str], home: Path) -> Path:
-    """Do a drill until the machine does not disturb it; ``drill`` gets a folder of its own and gives what was said.
-    Gives the last one's folder. Where each of `DRILLS` was disturbed, nothing was shown: the test fails."""
-    for number in range(DRILLS):
-        folder = home / f"try-{number}"
-        folder.mkdir()
-        said = drill(folder)
-        if not any(words in said for words in DISTURBED):
-            return folder
-    pytest.fail(f"other programs keep the machine so busy that none of {DRILLS} drills could be judged")
 
 
 def drilled(arguments: list[str], home: Path, code: int | None = 0) -> tuple[dict[str, Any], str]:
