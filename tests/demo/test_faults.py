@@ -292,11 +292,13 @@ def test_a_muted_leader_is_replaced_and_follows_because_it_still_receives(cluste
     leader = leader_of(cluster)
     old_term = health(leader).term
     cluster.mute(leader)
-    new = wait_for(
-        lambda: next((url for url in others(cluster, leader) if health(url).role == "leader"), None), "another leads"
-    )
-    wait_for(lambda: health(leader).leader == new, "the muted node follows")
-    assert put(new, "without-the-muted").status == 200
+
+    def followed():
+        # asked anew each time: on a busy machine the other two elect more than once
+        named = health(leader).leader
+        return named in others(cluster, leader) and put(named, "without-the-muted").status == 200 and named
+
+    new = wait_for(followed, "the muted node follows another, which takes writes")
     assert health(new).term > old_term
     assert ", with impaired links" in cluster.describe(leader)
     cluster.heal(leader)

@@ -28,7 +28,7 @@ async def test_each_node_gets_its_turn_and_every_write_is_booked() -> None:
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02)
         begun = now()
         probe.start()
-        await until(lambda: probe.sent >= 30)
+        await until(lambda: probe.sent >= 30 and all(node.puts >= 9 for node in trio.nodes))
         took = now() - begun
         await probe.stop()
         assert probe.in_flight == 0
@@ -40,8 +40,6 @@ async def test_each_node_gets_its_turn_and_every_write_is_booked() -> None:
         for node in trio.nodes:
             for write in writes:
                 assert value_digest(node.entries[PROBE_NAMESPACE, write.key]) == write.digest
-        assert trio.nodes[1].puts >= 9
-        assert trio.nodes[2].puts >= 9
         assert {write.node for write in writes} == {trio.urls[0]}
 
 
