@@ -6,17 +6,21 @@ of it.
 
 from __future__ import annotations
 
+from bisect import bisect_left
+from collections import deque
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from copy import copy
+from dataclasses import dataclass, replace
 from enum import StrEnum
+from itertools import takewhile
 
 from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteWindow
 from confman_tui.cluster.node_return import NodeReturn
-from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.cluster.watched import Watched
 from confman_tui.results.cluster_events import (
     ClusterChanged,
     ElectionMeasured,
+    FactObserved,
     FaultCaused,
     ReturnMeasured,
     WindowClosed,
@@ -24,44 +28,43 @@ from confman_tui.results.cluster_events import (
 )
 from confman_tui.results.formatting import short_node
 from confman_tui.results.model import Outage, ScenarioResult
+from confman_tui.results.roles import MOST_KEPT, Roles
 from confman_tui.settings.fault_kinds import HURTING, done_words
 
 Name = Callable[[str | None], str]
 """A front end's name for a node (base URL); None: an unknown node."""
-LEADER, TERM = "leader", "term"
-_MOST_CHANGES = 20_000
+_ENDING_S = 1.0
+"""An outage whose end is not confirmed this long after it was none."""
 _NEAR_S = 1.0
 """A fault explains an outage that began at most this long before or after it: a request was under way when it struck,
 or the next one came late."""
 
 
-@dataclass(frozen=True, slots=True)
-class Change:
-    """From this moment on, something was different."""
-
-    at: float
-    of: str
-    """`LEADER`, `TERM`, or a node's base URL."""
-    now: NodeState | str | int | None
-    """The leader's base URL (None: no node led), the term, or the node's state."""
-
-
 class Account:
-    """Takes a run's events in order."""
+    """Takes the events of a run, or of a screen, in order; its memory is bounded."""
 
     def __init__(self) -> None:
-        self.faults: list[Fault] = []
+        self.faults: deque[Fault] = deque(maxlen=MOST_KEPT)
         """The faults, and what undid them."""
         self.elections: list[Election] = []
         """With their latest figures, as are the returns."""
         self.returns: list[NodeReturn] = []
-        self.windows: list[WriteWindow] = []
+        self.windows: deque[WriteWindow] = deque(maxlen=MOST_KEPT)
         """The periods without writes that are over."""
-        self.open_window: WriteWindow | None = None
-        """The latest one that lasted when an event came."""
         self.watched = Watched()
-        self.changes: list[Change] = []
-        self._now: dict[str, NodeState | str | int | None] = {}
+        self.roles = Roles()
+        self._open: WriteWindow | None = None
+        self._ending: WriteWindow | None = None
+        """One that the first acknowledgement has ended, until `WindowClosed` says how long it was."""
+        self._abandoned: deque[WriteWindow] = deque(maxlen=MOST_KEPT)
+        """Those that lasted when nobody tried to write any more, up to then."""
+
+    def copy(self) -> Account:
+        """An independent copy."""
+        kept = copy(self)
+        for name in ("faults", "windows", "watched", "roles", "_abandoned"):
+            setattr(kept, name, getattr(self, name).copy())
+        return kept
 
     def take(self, event: object) -> None:
         """Take an event; those that say nothing of the cluster are ignored."""
@@ -71,55 +74,82 @@ class Account:
             case ElectionMeasured(new):
                 self.watched.take(new)
                 known = [one for one in self.elections if one.origin != new.origin]
-                self.elections = sorted([*known, new], key=lambda one: one.origin)
+                self.elections = sorted([*known, new], key=lambda one: one.origin)[-MOST_KEPT:]
             case ReturnMeasured(back):
                 others = [one for one in self.returns if (one.node, one.at) != (back.node, back.at)]
-                self.returns = sorted([*others, back], key=lambda one: one.at)
+                self.returns = sorted([*others, back], key=lambda one: one.at)[-MOST_KEPT:]
             case WindowClosed(window):
                 self.windows.append(window)
-            case WritesAcknowledged(open_window=window) if window is not None:
-                self.open_window = window
+                self._ending = None
+                if self._open is not None and self._open.start <= window.start:
+                    self._abandoned.append(replace(self._open, end=window.start))
+                    self._open = None
+                self._supersede(window)
+            case WritesAcknowledged():
+                self._acknowledged(event)
+            case FactObserved(fact):
+                self.roles.take(fact)
             case ClusterChanged(view):
                 self.watched.take(view)
-                self._view(view)
+                self.roles.take(view)
 
-    def _view(self, view: ClusterView) -> None:
-        # a leader counts as lost since its node's state changed: the poll that showed it may have ended much later
-        led = self._now.get(LEADER) if view.leader is None else None
-        lost = [one.since for one in view.nodes if one.node == led and one.state is not NodeState.LEADER]
-        self._change(LEADER, view.leader, view.leader_since or next(iter(lost), None) or view.at)
-        self._change(TERM, view.term, view.at)
-        for node in view.nodes:
-            self._change(node.node, node.state, node.since or view.at)
+    def _acknowledged(self, event: WritesAcknowledged) -> None:
+        before, self._open = self._open, event.open_window
+        if self._ending is not None and event.at - (self._ending.end or event.at) > _ENDING_S:
+            self._ending = None
+        if self._open is not None:
+            self._supersede(self._open)
+        elif before is not None and event.counts:
+            self._ending = replace(before, end=event.counts[0][0])
+        elif before is not None:
+            self._abandoned.append(replace(before, end=event.at))
 
-    def _change(self, of: str, now: NodeState | str | int | None, at: float) -> None:
-        if (of not in self._now or self._now[of] != now) and len(self.changes) < _MOST_CHANGES:
-            self._now[of] = now
-            self.changes.append(Change(at, of, now))
+    def _supersede(self, window: WriteWindow) -> None:
+        """Forget what was abandoned too early: a write was in flight all the time."""
+        while self._abandoned and self._abandoned[-1].start >= window.start - _NEAR_S:
+            self._abandoned.pop()
 
-    def outages(self, began: float, ended: float) -> tuple[Outage, ...]:
-        """The periods without writes between these moments, each with its own cause. One that lasts at the end
-        counts."""
-        found, known_until = [], began
-        for one in self.windows:
-            if one.end is not None and one.seconds is not None and one.end > began and one.start < ended:
-                found.append(self._outage(one, one.end - one.seconds, one.end))
-                known_until = one.end
-        last = self.open_window
-        if last is not None and known_until <= last.start < ended:
-            found.append(self._outage(last, last.start, ended))
-        return tuple(found)
+    def faults_between(self, start: float, end: float) -> tuple[Fault, ...]:
+        """What was done to nodes within this stretch."""
+        return tuple(fault for fault in self.faults if start <= fault.at < end)
 
-    def _outage(self, window: WriteWindow, start: float, end: float) -> Outage:
-        inside = [one for one in self.elections if one.origin < end and led_at(one) > window.start]
+    def outages(self, began: float, ended: float, now: float | None = None) -> tuple[Outage, ...]:
+        """The periods without writes that touch this stretch, uncut and in order, each with its own cause. One whose
+        end is not known counts up to ``now``, which is the stretch's end unless it is given."""
+        now = ended if now is None else now
+        unsettled = filter(None, (*self._abandoned, self._ending, self._open))
+        windows = (*self.windows, *(replace(one, end=None) if (one.end or now) > now else one for one in unsettled))
+        found = (self._outage(one, now) for one in windows if (one.end or now) > began and one.start < ended)
+        return tuple(sorted(found, key=lambda one: one.start))
+
+    def _outage(self, window: WriteWindow, now: float) -> Outage:
+        end = window.end or max(now, window.start)
+        start = window.start if window.seconds is None else end - window.seconds
+        before = self.elections[: bisect_left(self.elections, end, key=lambda one: one.origin)]
+        inside = [*takewhile(lambda one: led_at(one) > window.start, reversed(before))][::-1]
         fault, cause = None, ""
         if inside:
             fault = next((one.fault for one in inside if one.fault is not None), None)
             cause = next(filter(None, map(cause_words, inside)), "") if fault is None else ""
         else:
-            near = [one for one in self.faults if one.kind in HURTING and abs(one.at - start) <= _NEAR_S]
+            near = [one for one in self.faults_between(start - _NEAR_S, start + _NEAR_S) if one.kind in HURTING]
             fault = near[-1] if near else None
         return Outage(start, end - start, window.uncertainty_s, fault, cause, lasting=window.end is None)
+
+    def interruptions(self, start: float, end: float, now: float) -> list[tuple[float, float, float]]:
+        """(start, end, seconds) of the stretches without a leader or without writes that touch this one, joined where
+        they overlap. ``seconds`` is the longest outage in it or, when there was none, how long nobody led; it does not
+        change while the stretch leaves the picture."""
+        spans = [(one.start, one.end, one.seconds) for one in self.outages(start, end, now)]
+        earliest = min(start, spans[0][0]) if spans else start
+        led = self.roles.leader.between(earliest - 3600.0, self.roles.known_until or start)
+        joined: list[tuple[float, float, float]] = []
+        for begin, stop, seconds in sorted([*spans, *((at, to, 0.0) for at, to, leader in led if leader is None)]):
+            if joined and begin <= joined[-1][1]:
+                joined[-1] = (joined[-1][0], max(joined[-1][1], stop), max(joined[-1][2], seconds))
+            elif stop > begin:
+                joined.append((begin, stop, seconds))
+        return [(at, to, seconds or to - at) for at, to, seconds in joined if to > start and at < end]
 
 
 def led_at(election: Election) -> float:

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.node_return import NodeReturn
-from confman_tui.cluster.states import ClusterView
+from confman_tui.cluster.states import ClusterView, Fact
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,6 +21,13 @@ class ClusterChanged:
     """The last delay of a timer on the session's own loop, in seconds."""
     news: bool = True
     """Whether the leader, a term or a state has changed since the previous event, and not only latencies."""
+
+
+@dataclass(frozen=True, slots=True)
+class FactObserved:
+    """The cluster changed. Each change is reported once."""
+
+    fact: Fact
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,4 +75,6 @@ class ReturnMeasured:
     returned: NodeReturn
 
 
-ClusterEvent = ClusterChanged | WritesAcknowledged | WindowClosed | FaultCaused | ElectionMeasured | ReturnMeasured
+ClusterEvent = (
+    ClusterChanged | FactObserved | WritesAcknowledged | WindowClosed | FaultCaused | ElectionMeasured | ReturnMeasured
+)

@@ -204,6 +204,11 @@ class Outage:
     lasting: bool = False
     """Whether it lasted when the run ended."""
 
+    @property
+    def end(self) -> float:
+        """In seconds since the epoch."""
+        return self.start + self.seconds
+
 
 @dataclass(frozen=True, slots=True)
 class NodeMetrics:

@@ -12,13 +12,13 @@ from enum import StrEnum
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.metrics.activity import NodeScrape
 from confman_tui.cluster.reads.judgement import ReadsVerdict, StaleRead
-from confman_tui.cluster.states import Fact
 from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.cluster.write_verdict import BrokenKey, Verification
 from confman_tui.load.run_model import SecondSample
 from confman_tui.load.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.cluster_events import ClusterChanged as ClusterChanged
 from confman_tui.results.cluster_events import ElectionMeasured as ElectionMeasured
+from confman_tui.results.cluster_events import FactObserved as FactObserved
 from confman_tui.results.cluster_events import FaultCaused as FaultCaused
 from confman_tui.results.cluster_events import ReturnMeasured as ReturnMeasured
 from confman_tui.results.cluster_events import WindowClosed as WindowClosed
@@ -93,13 +93,6 @@ class MetricsScraped:
     """A node was asked for its own metrics. History: each covers the time since the one before."""
 
     scrape: NodeScrape
-
-
-@dataclass(frozen=True, slots=True)
-class FactObserved:
-    """The cluster changed. Each change is reported once."""
-
-    fact: Fact
 
 
 @dataclass(frozen=True, slots=True)

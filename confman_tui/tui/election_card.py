@@ -195,7 +195,7 @@ def one_line(
     ongoing = now is not None
     clock = numbers.time_of_day(election.origin, 0)
     head = clean(f"{cause(election, names)} {outcome(election, names, ongoing=ongoing)}").ljust(36)
-    words = step_words(election, 10_000, look, ongoing=ongoing)
+    words = step_words(election, width - len(clock) - len(head) - 14, look, ongoing=ongoing)
     tail = words[0] if words else Content("")
     room = width - len(clock) - len(head) - 6 - tail.cell_length
     shown = bar(election, min(max(room, 8), MOST_BAR), look, now=now)

@@ -68,3 +68,15 @@ def test_the_account_is_in_order_and_names_nodes_as_asked() -> None:
     ]
     assert found[0].text == "mute a node (schedule) was not possible: no node leads"
     assert found[4].text == ":6200 elected in term 7 after 1.43 s; kill :6100 (drill)"
+
+
+def test_one_that_writes_ended_and_nothing_confirmed_was_none():
+    feared = WritesAcknowledged((), START + 2.4, WriteWindow(START + 2, None, 0.01))
+    assert outages(feared, *(WritesAcknowledged(((START + at, 5),), START + at + 0.2) for at in (2.3, 3.5))) == []
+
+
+def test_one_in_which_the_attempts_ceased_counts_as_far_as_it_was_seen():
+    seen = (WritesAcknowledged((), START + 3, WriteWindow(START + 2, None, 0.01)), WritesAcknowledged((), START + 8))
+    assert outages(*seen) == [(2.0, "no write for 6.00 ± 0.01 s")]
+    assert outages(*seen, until=5) == [(2.0, "no write for 3.00 ± 0.01 s, until the end of the run")]
+    assert outages(*seen, window(2, 12)) == [(2.0, "no write for 10.00 ± 0.02 s")], "a write hung all the time"

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Protocol, TypeVar
 
+from confman_tui.load.run_model import CAUSE_WORDS, Cause
 from confman_tui.results.graphs.model import Line, Point
 
 MOST_APART_S = 0.5
@@ -67,3 +68,17 @@ def latency_lines(seconds: Sequence[Seconds], origin: float) -> list[Line]:
         return Line(name, name, points, "dots" if name == "max" else "line")
 
     return [line(name) for name in ("p50", "p95", "p99", "max")]
+
+
+def failure_lines(
+    seconds: Sequence[_S], origin: float, rates: Callable[[_S], Mapping[Cause, float]]
+) -> dict[Cause, Line]:
+    """Failed requests per second as bars, stacked in the order of their causes; only causes that occurred."""
+    bars: dict[Cause, list[Point]] = {cause: [] for cause in Cause}
+    for one in seconds:
+        below, failed = 0.0, rates(one)
+        for cause in filter(failed.get, bars):
+            bars[cause] += (one.start - origin, below), (one.end - origin, below + failed[cause])
+            below += failed[cause]
+    found = ((number, cause) for number, cause in enumerate(bars, 9) if bars[cause])
+    return {cause: Line(f"cause-{number}", CAUSE_WORDS[cause], bars[cause], "bars") for number, cause in found}

@@ -30,12 +30,12 @@ def report_of(data: RunData) -> RunReport:
     """Build the report of a run."""
     result = data.result
     elections = _elections(data)
-    story = story_of(data.timeline, data.account.changes, _outages(data), _happened(data))
+    story = story_of(data.timeline, data.account, _outages(data), _happened(data))
     verification = added_verdicts(one.verification for one in data.results) or getattr(data.drill, "verification", None)
     thresholds = _thresholds(data)
     verdict = data.verdict
     started = result.outcome.started if result is not None else data.started
-    happened = happened_table(_happened(data), story.origin) if story is not None else NO_TABLE
+    happened = happened_table(_happened(data), story.origin) if story is not None and story.rows else NO_TABLE
     said = ": ".join(filter(None, (opening(verdict), data.watched)))
     said += f"; at the last spurious one, {why}" if (why := data.account.watched.evidence) else ""
     about = [

@@ -49,7 +49,7 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     timeline = read(lambda: _timeline(run, result), Timeline())
     is_watch, figures = manifest.kind == "watch", manifest.figures
     account = read(lambda: _account(run), Account()) if timeline.rows or is_watch else Account()
-    if result is not None and account.changes and "outages" not in (run.document("summary.json") or {}):
+    if result is not None and account.roles.nodes and "outages" not in (run.document("summary.json") or {}):
         began = result.outcome.started - result.warmup_s
         result = replace(result, outages=account.outages(began, result.outcome.ended))
     repeated = [one for other in earlier if (one := read(other.result, None)) is not None]

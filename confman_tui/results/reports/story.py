@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import pairwise
+from functools import partial
+from itertools import cycle, groupby, starmap
+from math import ceil
 
-from confman_tui.cluster.states import STATE_WORDS, NodeState
+from confman_tui.cluster.states import STATE_WORDS, ClusterView, NodeState, NodeView
 from confman_tui.load.run_model import Cause
-from confman_tui.results.account import LEADER, TERM, Change, Happening, outage_words
+from confman_tui.results.account import Account, Happening, outage_words
 from confman_tui.results.files.timeline_rows import Timeline, TimelineRow
 from confman_tui.results.formatting import one_line, short_node
+from confman_tui.results.graphs.model import Mark
 from confman_tui.results.model import Outage
+from confman_tui.results.roles import Roles
+from confman_tui.results.track import Track, V
 
 _BEFORE_S = 1.0
 """What happened this long before the first row is shown, since an outage may begin before the load."""
@@ -42,16 +48,6 @@ class Lane:
 
 
 @dataclass(frozen=True, slots=True)
-class Flag:
-    """Something that happened at one moment."""
-
-    at_s: float
-    text: str
-    kind: str
-    """A `Kind`."""
-
-
-@dataclass(frozen=True, slots=True)
 class Story:
     """A run's seconds and events; times are in seconds from the first row."""
 
@@ -65,85 +61,76 @@ class Story:
     lanes: tuple[Lane, ...]
     gaps: tuple[Span, ...]
     """Periods without writes."""
-    flags: tuple[Flag, ...]
+    flags: tuple[Mark, ...]
+    """What happened; the role of each is its `Kind`."""
     warmup_s: float
 
 
 def story_of(
-    timeline: Timeline, changes: Sequence[Change], outages: Sequence[Outage], happened: Sequence[Happening]
+    timeline: Timeline, account: Account, outages: Sequence[Outage], happened: Sequence[Happening]
 ) -> Story | None:
-    """None if the timeline has no rows.
+    """None if nothing is known of any time.
 
     Args:
-        timeline: the run's seconds.
-        changes: of its leader, term and nodes, with exact times; without any, the timeline's are drawn, to the second.
+        timeline: the run's seconds; a watch has none.
+        account: by its events; without any, the timeline's leaders and states are drawn, to the second.
         outages: its periods without writes.
-        happened: its account.
+        happened: what happened, in words.
     """
     rows = timeline.rows
-    if not rows:
+    roles = account.roles if account.roles.nodes else _by_rows(rows)
+    origin, end = (rows[0].at, rows[-1].end) if rows else (account.watched.began, roles.known_until)
+    if origin is None or end is None or end <= origin:
         return None
-    origin = rows[0].at
-    length = rows[-1].at + rows[-1].seconds - origin
-    changes = changes or tuple(_by_rows(rows))
-    nodes = list(dict.fromkeys(one.of for one in changes if one.of not in (LEADER, TERM)))
-    lanes = [
-        Lane(short_node(of), tuple(_spans([one for one in changes if one.of == of], origin, length, nodes)))
-        for of in (LEADER, TERM, *nodes)
-    ]
     # a repeated run's result has those of the earlier ones, too
     since = origin - _BEFORE_S
-    gaps = tuple(_gap(outage, origin, length) for outage in outages if outage.start > since)
-    drawn = _coarser(rows)
+    gaps = tuple(_gap(outage, origin, end) for outage in outages if outage.start > since)
+    writes = [Lane("writes", gaps)] if any(row.writes_ok for row in rows) or gaps else []
+    step = max(1, ceil(len(rows) / MOST_ROWS_DRAWN))
     return Story(
         origin=origin,
-        length_s=length,
-        rows=drawn,
-        row_s=max(1.0, round(len(rows) / len(drawn))),
-        lanes=(*lanes, *([Lane("writes", gaps)] if any(row.writes_ok for row in rows) or gaps else [])),
+        length_s=end - origin,
+        rows=rows if step == 1 else tuple(_together(rows[at : at + step]) for at in range(0, len(rows), step)),
+        row_s=step,
+        lanes=(*_lanes(roles, origin, end), *writes),
         gaps=gaps,
-        flags=tuple(
-            Flag(one.at - origin, one_line(one.text, 200), str(one.kind)) for one in happened if one.at > since
-        ),
+        flags=tuple(Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in happened if one.at > since),
         warmup_s=sum(row.seconds for row in rows if row.warmup),
     )
 
 
-def _by_rows(rows: Sequence[TimelineRow]) -> Iterator[Change]:
-    """What changed from one second to the next."""
-    before: Mapping[str, object] = {}
+def _by_rows(rows: Sequence[TimelineRow]) -> Roles:
+    roles = Roles()
     for row in rows:
-        now = {LEADER: row.leader, TERM: row.term, **row.states}
-        yield from (Change(row.at, of, value) for of, value in now.items() if before.get(of, "") != value)
-        before = now
+        roles.take(ClusterView(row.at, tuple(starmap(NodeView, row.states.items())), row.leader, row.term))
+    return roles
 
 
-def _spans(changes: Sequence[Change], origin: float, length: float, nodes: Sequence[str]) -> Iterator[Span]:
-    """The periods of one lane."""
-    end = Change(origin + length, "", None)
-    for number, (one, after) in enumerate(pairwise([*changes, end])):
-        start_s, end_s = max(one.at - origin, 0.0), min(after.at - origin, length)
-        if end_s > start_s:
-            yield Span(start_s, end_s, *_shown(one, number, nodes))
+def _lanes(roles: Roles, origin: float, end: float) -> Iterator[Lane]:
+    """Those of the leader, the term and each node."""
+    names = [short_node(node) for node in roles.nodes]
+
+    def lane(name: str, track: Track[V], shown: Callable[[V], tuple[str, str, str]]) -> Lane:
+        """``shown`` gives a value's kind, label and tip; neighbours that look alike are one period."""
+        alike = ((look, [*some]) for look, some in groupby(track.between(origin, end), lambda one: shown(one[2])))
+        return Lane(name, tuple(Span(some[0][0] - origin, some[-1][1] - origin, *look) for look, some in alike))
+
+    def leads(node: str | None) -> tuple[str, str, str]:
+        name = short_node(node)
+        return (node_class(name, names), name, f"{name} leads") if node else ("no-leader", "", "no leader known")
+
+    def was(name: str, value: tuple[NodeState, int | None]) -> tuple[str, str, str]:
+        return f"state-{value[0]}", STATE_WORDS[value[0]], f"{name}: {STATE_WORDS[value[0]]}"
+
+    shades = cycle(("term-0", "term-1"))
+    yield lane("leader", roles.leader, leads)
+    yield lane("term", roles.term, lambda term: (next(shades), str(term), f"term {term}"))
+    yield from (lane(name, track, partial(was, name)) for name, track in zip(names, roles.nodes.values(), strict=True))
 
 
-def _shown(change: Change, number: int, nodes: Sequence[str]) -> tuple[str, str, str]:
-    """The kind, label and tip of the period that began with a change."""
-    if isinstance(change.now, NodeState):
-        words = STATE_WORDS[change.now]
-        return f"state-{change.now}", words, f"{short_node(change.of)}: {words}"
-    if change.of == TERM:
-        return f"term-{number % 2}", str(change.now), f"term {change.now}"
-    if change.now is None:
-        return "no-leader", "", "no leader known"
-    name = short_node(str(change.now))
-    return node_class(name, [short_node(node) for node in nodes]), name, f"{name} leads"
-
-
-def _gap(outage: Outage, origin: float, length: float) -> Span:
-    start_s = outage.start - origin
-    end_s = min(start_s + outage.seconds, length)
-    return Span(max(start_s, 0.0), end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_words(outage), 200))
+def _gap(outage: Outage, origin: float, end: float) -> Span:
+    start_s, end_s = max(outage.start - origin, 0.0), min(outage.end, end) - origin
+    return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_words(outage), 200))
 
 
 def node_class(name: str, nodes: Sequence[str]) -> str:
@@ -151,20 +138,8 @@ def node_class(name: str, nodes: Sequence[str]) -> str:
     return f"node-{nodes.index(name) % 9}" if name in nodes else "node-other"
 
 
-def _coarser(rows: tuple[TimelineRow, ...]) -> tuple[TimelineRow, ...]:
-    """Merge several seconds of a long run into one row: counts are added up, and of percentiles the greatest is
-    kept."""
-    step = -(-len(rows) // MOST_ROWS_DRAWN)
-    if step == 1:
-        return rows
-    return tuple(_together(rows[first : first + step]) for first in range(0, len(rows), step))
-
-
 def _together(rows: Sequence[TimelineRow]) -> TimelineRow:
-    failed: dict[Cause, int] = {}
-    for row in rows:
-        for cause, count in row.failed.items():
-            failed[cause] = failed.get(cause, 0) + count
+    """Several seconds of a long run as one row: counts are added up, and of percentiles the greatest is kept."""
 
     def greatest(name: str) -> int | None:
         return max((value for row in rows if (value := getattr(row, name)) is not None), default=None)
@@ -175,7 +150,7 @@ def _together(rows: Sequence[TimelineRow]) -> TimelineRow:
         seconds=sum(row.seconds for row in rows),
         reads_ok=sum(row.reads_ok for row in rows),
         writes_ok=sum(row.writes_ok for row in rows),
-        failed=failed,
+        failed=sum((Counter(row.failed) for row in rows), Counter[Cause]()),
         without_writes=any(row.without_writes for row in rows),
         p50_us=greatest("p50_us"),
         p95_us=greatest("p95_us"),

@@ -7,12 +7,12 @@ from itertools import accumulate
 
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import STATE_WORDS
-from confman_tui.load.run_model import CAUSE_WORDS, Cause
+from confman_tui.load.run_model import Cause
 from confman_tui.results.account import Kind
 from confman_tui.results.files.timeline_rows import TimelineRow
 from confman_tui.results.formatting import one_line, short_node
 from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Point, Unit
-from confman_tui.results.graphs.over_time import latency_lines, points_of
+from confman_tui.results.graphs.over_time import failure_lines, latency_lines, points_of
 from confman_tui.results.reports.drawing import Picture, lanes, picture
 from confman_tui.results.reports.story import Lane, Span, Story
 from confman_tui.results.reports.svg import clock
@@ -29,7 +29,7 @@ _NO_WRITES = {"no-writes": "no write acknowledged"}
 
 def over_time(story: Story) -> list[Picture]:
     """Throughput, latency, failures (where there were any) and the cluster's lanes, on one axis."""
-    graphs = ((throughput(story), 170), (_latency(story), 190), (_failures(story), 90))
+    graphs = ((throughput(story), 170), (_latency(story), 190), (_failures(story), 90)) if story.rows else ()
     return [*(picture(graph, height) for graph, height in graphs if graph is not None), _lanes(story)]
 
 
@@ -42,7 +42,7 @@ def _axis(length_s: float) -> Axis:
 def _marks(story: Story) -> tuple[Mark, ...]:
     warmup = [Mark(0.0, "warm-up, left out", "warmup", story.warmup_s)] if story.warmup_s else []
     gaps = [Mark(gap.start_s, gap.tip, "gap", gap.end_s) for gap in story.gaps]
-    lines = [Mark(flag.at_s, flag.text, flag.kind) for flag in story.flags if flag.kind in ("fault", "election")]
+    lines = [flag for flag in story.flags if flag.role in (Kind.FAULT, Kind.ELECTION)]
     return (*warmup, *gaps, *lines)
 
 
@@ -83,24 +83,14 @@ def _latency(story: Story) -> Graph | None:
 
 def _failures(story: Story) -> Graph | None:
     """Failed requests per second, stacked by cause; None if none failed."""
-    bars: dict[Cause, list[Point]] = {}
-    highest = 0.0
-    for row in story.rows:
-        start, below = row.at - story.origin, 0.0
-        for cause in Cause:
-            if count := row.failed.get(cause):
-                top = below + count / max(row.seconds, 1e-3)
-                bars.setdefault(cause, []).extend(((start, below), (start + row.seconds, top)))
-                below = top
-        highest = max(highest, below)
-    if not bars:
+
+    def rates(row: TimelineRow) -> dict[Cause, float]:
+        return {cause: count / max(row.seconds, 1e-3) for cause, count in row.failed.items()}
+
+    lines = tuple(failure_lines(story.rows, story.origin, rates).values())
+    if not lines:
         return None
-    order = list(Cause)
-    lines = tuple(
-        Line(f"cause-{order.index(cause) + 9}", CAUSE_WORDS[cause], bars[cause], "bars")
-        for cause in order
-        if cause in bars
-    )
+    highest = max(point[1] for line in lines for point in line.points if point)
     about = "Failed requests a second, by cause." + _coarse_words(story, "the mean of")
     return Graph("Failures", about, _axis(story.length_s), Axis.up_to(highest, 3), lines, _marks(story))
 
@@ -111,9 +101,9 @@ def _coarse_words(story: Story, what: str) -> str:
 
 def _lanes(story: Story) -> Picture:
     """Leader, terms, states of the nodes, periods without writes, and faults."""
-    about = "Who led, in which term, what each node was; to the second where no election was measured."
+    about = "Who led, in which term, and what each node was."
     legend = {**{f"state-{state}": words for state, words in STATE_WORDS.items()}, "no-leader": "no leader known"}
-    flags = [(flag.at_s, flag.text, flag.kind) for flag in story.flags if flag.kind in (Kind.FAULT, Kind.LOAD)]
+    flags = [(flag.x, flag.text, flag.role) for flag in story.flags if flag.role in (Kind.FAULT, Kind.LOAD)]
     x, shades = _axis(story.length_s), _marks(story)
     return lanes("Cluster", about, story.lanes, x, {**legend, **_NO_WRITES}, flags, shades)
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Mapping, Sequence
+from itertools import pairwise
 
-from confman_tui.load.run_model import CAUSE_WORDS
 from confman_tui.results.graphs.model import Axis, Graph, Line, Unit
-from confman_tui.results.graphs.over_time import latency_lines, points_of
+from confman_tui.results.graphs.over_time import failure_lines, latency_lines, points_of
 from confman_tui.tui.charts.axis import TimeAxis, clock_words
 from confman_tui.tui.charts.marks import keep_apart, mark_outages
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, term_role
@@ -20,7 +21,7 @@ from confman_tui.tui.charts.ticks import (
 )
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.moments import WARMUP
-from confman_tui.tui.history.samples import CAUSES, SecondsBucket
+from confman_tui.tui.history.samples import SecondsBucket
 
 MOST_POINTS = 120
 """Most points per series: more would cost time without showing more."""
@@ -110,7 +111,7 @@ class TimePlot:
                 "" if change.term is None else f"T{change.term}",
                 term_role(change.term),
             )
-            for change in history.changes(axis.start, axis.end)
+            for change in history.account.roles.changes(axis.start, axis.end)
         ]
         mark_outages(spec, axis, history, columns)
         keep_apart(spec.marks, columns, axis.span)
@@ -173,33 +174,20 @@ class ThroughputPlot(TimePlot):
         """A column for each cell with failures, with the causes stacked, each at least one cell high."""
         columns = max(width - LEFT, 1)
         per_cell, per_row = axis.span / columns, spec.y_high / rows
-        points: dict[int, tuple[list[float], list[float]]] = {}
-        for bucket in buckets:
-            total = sum(bucket.failed)
-            if not total:
-                continue
-            share = bucket.failed_max / total
-            first = math.floor((bucket.start - axis.start) / per_cell + 0.5)
-            last = max(math.floor((bucket.end - axis.start) / per_cell + 0.5) - 1, first)
-            base = 0
-            for index, count in enumerate(bucket.failed):
-                if not count:
-                    continue
-                cells = max(round(count * share / per_row), 1)
-                low, high = (base + 0.5) * per_row, (min(base + cells, rows) - 0.5) * per_row
-                if base >= rows:
-                    break
-                base += cells
-                xs, ys = points.setdefault(index, ([], []))
-                for column in range(max(first, 0), min(last, columns - 1) + 1):
-                    x = round((column + 0.5) * per_cell, 3)
-                    xs += [x, x]
-                    ys += [low, high]
-        for index, run in sorted(points.items()):
-            cause = CAUSES[index]
-            spec.layers.append(Layer("columns", CAUSE_ROLES[cause], [run], CAUSE_GLYPHS[cause]))
-        shown = [CAUSES[index] for index in sorted(points)]
-        return [(CAUSE_GLYPHS[cause], CAUSE_WORDS[cause], CAUSE_ROLES[cause]) for cause in shown]
+        lines = failure_lines([one for one in buckets if any(one.failed)], axis.start, SecondsBucket.worst_failures)
+        filled: Counter[float] = Counter()
+        for cause, line in lines.items():
+            xs, ys = list[float](), list[float]()
+            for (start, below), (end, top) in [*pairwise(filter(None, line.points))][::2]:
+                base, first = filled[start], math.floor(start / per_cell + 0.5)
+                filled[start] = min(base + max(round((top - below) / per_row), 1), rows)
+                after = max(math.floor(end / per_cell + 0.5), first + 1) if base < rows else 0
+                for column in range(max(first, 0), min(after, columns)):
+                    xs += [round((column + 0.5) * per_cell, 3)] * 2
+                    ys += (base + 0.5) * per_row, (filled[start] - 0.5) * per_row
+            if xs:
+                spec.layers.append(Layer("columns", CAUSE_ROLES[cause], [(xs, ys)], CAUSE_GLYPHS[cause]))
+        return [(CAUSE_GLYPHS[cause], line.name, CAUSE_ROLES[cause]) for cause, line in lines.items()]
 
 
 class LatencyPlot(TimePlot):

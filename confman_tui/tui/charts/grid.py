@@ -37,3 +37,14 @@ class Grid:
     def middle(self, cell: int) -> float:
         """The moment in the middle of a cell."""
         return self.start + (cell + 0.5) * self.cell_s
+
+
+def stretches(cells: list[int]) -> list[tuple[int, int]]:
+    """(first, after the last) of each run of adjacent cells."""
+    runs: list[tuple[int, int]] = []
+    for cell in cells:
+        if runs and cell == runs[-1][1]:
+            runs[-1] = (runs[-1][0], cell + 1)
+        else:
+            runs.append((cell, cell + 1))
+    return runs

@@ -22,7 +22,7 @@ class HealthPlot(TimePlot):
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         """The graph to draw; None when no node answered in this period."""
-        leader = history.leader_of(history.last_term) if history.last_term is not None else None
+        leader = history.account.roles.leader.last
         lines = []
         for place, node in enumerate(history.nodes[:_MOST_NODES]):
             points: list[Point | None] = []

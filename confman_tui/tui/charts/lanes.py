@@ -9,8 +9,9 @@ from dataclasses import dataclass, field
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
 from confman_tui.cluster.watch_mode import PROBE_IDLE_S
+from confman_tui.results.model import Outage
 from confman_tui.tui.charts.axis import TimeAxis
-from confman_tui.tui.charts.grid import Grid
+from confman_tui.tui.charts.grid import Grid, stretches
 from confman_tui.tui.charts.palette import FAULT_GLYPH, LANE_GLYPHS, MENDED_GLYPH, term_role
 from confman_tui.tui.charts.reads_lane import STALE_GLYPH, reads_lane
 from confman_tui.tui.charts.strips import Row, row_of
@@ -78,11 +79,11 @@ class Lanes:
         cells = [_BLOCKS[min(math.ceil(count / top * 8 - 1e-9), 8)] if count > 0 else " " for count in counts]
         roles = ["good"] * grid.cells
         _mark_unprobed(cells, roles, grid, history.first, axis.now)
-        windows = history.windows(grid.start, grid.end, axis.now)
-        for begin, end, _ in windows:
-            _shade(cells, roles, *_window_cells(grid, begin, end))
-        for begin, end, seconds in windows:
-            text, at = _window_text(grid, begin, end, seconds)
+        outages = history.account.outages(grid.start, grid.end, axis.now)
+        for outage in outages:
+            _shade(cells, roles, *_window_cells(grid, outage))
+        for outage in outages:
+            text, at = _window_text(grid, outage)
             # Reversed, so that the window looks like one solid block, blanks included.
             for offset, character in enumerate(text.replace(" ", "\u00a0")):
                 cells[at + offset], roles[at + offset] = character, "band bold reverse"
@@ -118,7 +119,7 @@ def _row(label: str, cells: list[str], roles: list[str], number: Number, cursor:
 def _node_lane(grid: Grid, history: History, node: str) -> tuple[list[str], list[str]]:
     cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
     weights = [0.0] * grid.cells
-    for begin, end, (state, term) in history.states(node, grid.start, grid.end):
+    for begin, end, (state, term) in history.account.roles.states(node, grid.start, grid.end):
         first, last = (begin - grid.start) / grid.cell_s, (end - grid.start) / grid.cell_s
         # A short outage must be seen even in a cell that was fine for most of its time.
         favour = 4.0 if state in ALARMING_STATES else 1.5 if state in (NodeState.LEADER, NodeState.NOT_READY) else 1.0
@@ -131,7 +132,7 @@ def _node_lane(grid: Grid, history: History, node: str) -> tuple[list[str], list
         if stale.node == node:
             cell = min(max(grid.cell(stale.at), 0), grid.cells - 1)
             cells[cell], roles[cell] = STALE_GLYPH, "alarm"
-    for fault in history.faults(grid.start, grid.end):
+    for fault in history.account.faults_between(grid.start, grid.end):
         if fault.node == node and 0 <= (cell := grid.cell(fault.at)) < grid.cells:
             mended = fault.kind in _MENDING
             cells[cell], roles[cell] = (MENDED_GLYPH, "good bold") if mended else (FAULT_GLYPH, "warn bold")
@@ -146,10 +147,10 @@ def _state_role(state: NodeState, term: int | None) -> str:
     return f"{term_role(term)} bold" if state in (NodeState.LEADER, NodeState.ELECTED) else term_role(term)
 
 
-def _window_cells(grid: Grid, begin: float, end: float) -> tuple[int, int]:
+def _window_cells(grid: Grid, outage: Outage) -> tuple[int, int]:
     """(first, after the last) cell of a window: those it covers by half, and at least one."""
-    first = math.floor((begin - grid.start) / grid.cell_s + 0.5)
-    after = max(math.floor((end - grid.start) / grid.cell_s + 0.5), first + 1)
+    first = math.floor((outage.start - grid.start) / grid.cell_s + 0.5)
+    after = max(math.floor((outage.end - grid.start) / grid.cell_s + 0.5), first + 1)
     return max(first, 0), min(after, grid.cells)
 
 
@@ -177,27 +178,16 @@ def _mark_unprobed(cells: list[str], roles: list[str], grid: Grid, first: float 
         else:
             cells[cell], roles[cell] = UNPROBED_GLYPH, "dim"
             silent.append(cell)
-    for stretch in _stretches(silent):
-        at = stretch[0] + (len(stretch) - len(UNPROBED_TEXT)) // 2
-        if len(stretch) >= len(UNPROBED_TEXT) + 2:
+    for start, after in stretches(silent):
+        at = (start + after - len(UNPROBED_TEXT)) // 2
+        if after - start >= len(UNPROBED_TEXT) + 2:
             cells[at : at + len(UNPROBED_TEXT)] = UNPROBED_TEXT
 
 
-def _stretches(numbers: list[int]) -> list[list[int]]:
-    """Runs of consecutive numbers."""
-    runs: list[list[int]] = []
-    for number in numbers:
-        if runs and runs[-1][-1] == number - 1:
-            runs[-1].append(number)
-        else:
-            runs.append([number])
-    return runs
-
-
-def _window_text(grid: Grid, begin: float, end: float, seconds: float) -> tuple[str, int]:
+def _window_text(grid: Grid, outage: Outage) -> tuple[str, int]:
     """A label with a window's length, in the longest form that fits, and where it starts. Empty when there is no room:
     a label must not cover writes that succeeded."""
-    first, after = _window_cells(grid, begin, end)
+    (first, after), seconds = _window_cells(grid, outage), outage.seconds
     length = f"{seconds:.2f} s" if seconds < 10 else f"{seconds:.1f} s"
     for text in (f" no write for {length} ", f" no write {length} ", length, f"{seconds:.1f}s"):
         if len(text) <= after - first:
@@ -207,11 +197,11 @@ def _window_text(grid: Grid, begin: float, end: float, seconds: float) -> tuple[
 
 def _term_line(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[list[str], list[str]]:
     cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
-    spans = history.terms(grid.start, min(grid.end, history.known_until or grid.end))
+    spans = history.account.roles.term.between(grid.start, min(grid.end, history.account.roles.known_until or grid.end))
     for index, (begin, _, term) in enumerate(spans):
         at = max(grid.cell(begin), 0)
         following = grid.cell(spans[index + 1][0]) if index + 1 < len(spans) else grid.cells
-        leader = history.leader_of(term)
+        leader = history.account.roles.leader_of.get(term)
         texts = [f"{term}"]
         if leader is not None:
             texts.insert(0, f"{term} ★ {fit_label(names.get(leader, leader), 25).rstrip()}")

@@ -14,7 +14,7 @@ def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int
     """A band for each stretch without leader or writes, with its length inside, or, where it is too narrow for
     that, at the top beside it, behind the term's number if that stands there. One that is too short to count as an
     outage, or has only just begun, has no length."""
-    for begin, end, whole in history.outages(axis.start, axis.end, axis.now):
+    for begin, end, whole in history.account.interruptions(axis.start, axis.end, axis.now):
         band = Band(
             round(begin - axis.start, 3),
             round(end - axis.start, 3),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.results.tables.read_words import age_words
-from confman_tui.tui.charts.grid import Grid
+from confman_tui.tui.charts.grid import Grid, stretches
 from confman_tui.tui.history.reads import ReadStore
 
 FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH = "▁", "▓", "×"
@@ -22,7 +22,7 @@ def reads_lane(grid: Grid, reads: ReadStore) -> tuple[list[str], list[str]]:
             cells[cell], roles[cell] = FRESH_GLYPH, "good"
         elif seen.refused > 0:
             cells[cell], roles[cell] = REFUSED_GLYPH, "warn"
-    for first, after in _stretches(stale):
+    for first, after in stretches(stale):
         oldest = reads.oldest(grid.start + first * grid.cell_s, grid.start + after * grid.cell_s)
         if oldest is None or oldest.age_s is None:
             continue
@@ -34,14 +34,3 @@ def reads_lane(grid: Grid, reads: ReadStore) -> tuple[list[str], list[str]]:
                     cells[at + offset], roles[at + offset] = character, "alarm bold reverse"
                 break
     return cells, roles
-
-
-def _stretches(cells: list[int]) -> list[tuple[int, int]]:
-    """(first, after the last) of each run of adjacent stale cells."""
-    runs: list[tuple[int, int]] = []
-    for cell in cells:
-        if runs and cell == runs[-1][1]:
-            runs[-1] = (runs[-1][0], cell + 1)
-        else:
-            runs.append((cell, cell + 1))
-    return runs

@@ -9,19 +9,11 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.states import NodeState
+from confman_tui.results.model import Outage
 from confman_tui.tui.history.samples import SecondsBucket
 
 WARMUP = "warm-up"
 """Name of a scenario's span during its warm-up, when figures do not count yet."""
-
-
-@dataclass(frozen=True, slots=True)
-class LeaderChange:
-    """From this moment on, another node leads, or the same one in another term."""
-
-    at: float
-    node: str
-    term: int | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +39,7 @@ class Moment:
     """Acknowledged writes in the second around it."""
     bucket: SecondsBucket | None
     """The sample that covers it, if a scenario ran."""
-    without_writes_s: float | None
-    """Length of the window without writes that covers it, None when there is none."""
+    outage: Outage | None
+    """The period without writes that covers it."""
     faults: tuple[Fault, ...]
     """What was done to nodes within half a second of it."""

@@ -54,6 +54,11 @@ class SecondsBucket:
         """Successful requests per second, on average."""
         return self.ok / self.seconds
 
+    def worst_failures(self) -> dict[Cause, float]:
+        """The failures of its worst second, shared among the causes as those of all its seconds are."""
+        share = self.failed_max / max(sum(self.failed), 1) or 1 / self.seconds
+        return {cause: count * share for cause, count in zip(CAUSES, self.failed, strict=True)}
+
     @classmethod
     def of(cls, sample: SecondSample, scenario: str) -> SecondsBucket:
         """One sample as a bucket of its own."""

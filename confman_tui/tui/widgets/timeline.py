@@ -12,6 +12,7 @@ from textual.message import Message
 
 from confman_tui.cluster.node_names import short_names
 from confman_tui.cluster.states import STATE_WORDS
+from confman_tui.results.account import outage_cause
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, clock_words
 from confman_tui.tui.charts.grid import Grid
 from confman_tui.tui.charts.lanes import Lanes, label_width
@@ -196,11 +197,11 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         self.set_borders([(f"cluster · {self._window.title}", "")], subtitle)
 
     def _summary(self, axis: TimeAxis, history: History) -> list[TitlePart]:
-        changes = len(history.changes(axis.start, axis.end))
+        changes = len(history.account.roles.changes(axis.start, axis.end))
         parts: list[TitlePart] = []
         if changes:
             parts.append((f"{changes} leader change{'s' if changes > 1 else ''}", ""))
-        longest = history.longest_without_writes(axis.start, axis.end, axis.now)
+        longest = max((one.seconds for one in history.account.outages(axis.start, axis.end, axis.now)), default=None)
         if longest is not None:
             parts.append((f"longest without writes {short_seconds(longest)}", "alarm"))
         return parts
@@ -215,8 +216,10 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             leads = "no leader" if moment.leader is None else f"★ {name_of(moment.leader, self._names)} leads"
             term = "" if moment.term is None else f", term {moment.term}"
             parts.append((leads + term, "alarm" if moment.leader is None else term_role(moment.term)))
-        if moment.without_writes_s is not None:
-            parts.append((f"no write for {short_seconds(moment.without_writes_s)}", "alarm"))
+        if moment.outage is not None:
+            parts.append((f"no write for {short_seconds(moment.outage.seconds)}", "alarm"))
+            if cause := outage_cause(moment.outage, lambda node: name_of(node, self._names)):
+                parts.append((clean(cause, 60), "warn"))
         elif moment.acks_per_s >= 0.5:
             parts.append((f"{moment.acks_per_s:.0f} writes/s", "good"))
         if moment.bucket is not None and moment.bucket.p99_us is not None:

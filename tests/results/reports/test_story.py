@@ -12,7 +12,7 @@ from confman_tui.results.account import Account
 from confman_tui.results.cluster_events import ClusterChanged, ElectionMeasured, WindowClosed
 from confman_tui.results.files.timeline_rows import Timeline, read_timeline
 from confman_tui.results.reports.story import MOST_ROWS_DRAWN, Story, story_of
-from confman_tui.results.reports.time_pictures import throughput
+from confman_tui.results.reports.time_pictures import over_time, throughput
 from tests.support.report_runs import the_election, timeline
 from tests.support.result_samples import NODES, START
 
@@ -53,7 +53,7 @@ def recorded() -> Account:
 
 def test_the_lanes_have_the_moments_of_the_recorded_events(minute: Timeline) -> None:
     account = recorded()
-    found = lanes(story_of(minute, account.changes, account.outages(START, START + 60), ()))
+    found = lanes(story_of(minute, account, account.outages(START, START + 60), ()))
     assert found["leader"] == [
         ("127.0.0.1:6100", 0.0, 20.42),
         ("", 20.42, 22.71),
@@ -65,7 +65,7 @@ def test_the_lanes_have_the_moments_of_the_recorded_events(minute: Timeline) -> 
 
 
 def test_without_events_all_is_known_to_the_second(minute: Timeline) -> None:
-    found = lanes(story_of(minute, (), (), ()))
+    found = lanes(story_of(minute, Account(), (), ()))
     assert [span[1:] for span in found["leader"]] == [(0.0, 20.0), (20.0, 22.0), (22.0, 60.0)]
     assert [label for label, *_ in found["127.0.0.1:6100"]] == ["leader", "refused", "follower"]
 
@@ -74,7 +74,7 @@ def test_a_day_is_drawn_in_few_points(minute: Timeline) -> None:
     rows = minute.rows
     start = rows[0].at
     day = tuple(replace(rows[index % 60], at=start + index, seconds=1.0) for index in range(20_000))
-    story = story_of(Timeline(day), (), (), ())
+    story = story_of(Timeline(day), Account(), (), ())
     assert story is not None
     assert len(story.rows) <= MOST_ROWS_DRAWN
     assert sum(row.ok for row in story.rows) == sum(row.ok for row in day)
@@ -88,7 +88,7 @@ def test_no_line_leads_over_a_second_without_success_or_a_long_one(minute: Timel
     rows[2] = replace(rows[2], reads_ok=0, writes_ok=0, p50_us=None, p95_us=None, p99_us=None, max_us=None)
     rows[4] = replace(rows[4], seconds=4.0)
     rows[5] = replace(rows[5], at=rows[4].at + 4.0)
-    story = story_of(Timeline(tuple(rows)), (), (), ())
+    story = story_of(Timeline(tuple(rows)), Account(), (), ())
     assert story is not None
     at = [(round(point[0], 1), point[1]) for point in throughput(story).lines[0].points if point is not None]
     assert [second for second, _ in at] == [0, 0.5, 1.5, 2, 2, 2.5, 3, 3, 3.5, 4, 4, 6, 8, 8, 8.5, 9]
@@ -96,4 +96,10 @@ def test_no_line_leads_over_a_second_without_success_or_a_long_one(minute: Timel
 
 
 def test_no_row_no_story() -> None:
-    assert story_of(Timeline(), (), (), ()) is None
+    assert story_of(Timeline(), Account(), (), ()) is None
+
+
+def test_a_watch_has_lanes_and_no_graphs():
+    story = story_of(Timeline(), recorded(), (), ())
+    assert lanes(story)["leader"] == [("127.0.0.1:6100", 0, 20.32), ("", 20.32, 22.61), ("127.0.0.1:6200", 22.61, 22.7)]
+    assert [picture.title for picture in over_time(story)] == ["Cluster"]

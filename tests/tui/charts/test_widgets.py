@@ -290,6 +290,6 @@ async def test_styles_do_not_grow_with_the_terms_that_pass() -> None:
             app.advance(40)
         graph, timeline = app.query_one(ThroughputGraph), app.query_one(ClusterTimeline)
         await until(lambda: drawn(graph) and app.renderer.idle)
-        assert len(app.history.changes(T0, app.time)) > 100
+        assert len(app.history.account.roles.changes(T0, app.time)) > 100
         assert len(timeline._numbers) < 40
         assert len(graph._numbers) < 40

@@ -13,11 +13,11 @@ from hypothesis import strategies as st
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState
 from confman_tui.load.run_model import Cause
+from confman_tui.results.track import Track
 from confman_tui.session import events
 from confman_tui.tui.history.acks import AckStore
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.samples import CAUSES, SampleStore, SecondsBucket, merge_buckets
-from confman_tui.tui.history.track import Track
 from tests.support import screen_story
 from tests.support.chart_history import NODES, SAMPLE, T0, Feed, view
 
@@ -138,7 +138,7 @@ def test_a_state_starts_when_it_was_first_so_and_not_when_it_was_reported() -> N
     leader, follower, silent = NodeState.LEADER, NodeState.FOLLOWER, NodeState.SILENT
     history.apply(events.ClusterChanged(view(T0 + 1, leader, follower, follower, leader=NODES[0]), 0.0))
     history.apply(events.ClusterChanged(view(T0 + 9, silent, follower, follower, since=T0 + 5), 0.0))
-    assert history.states(NODES[0], T0, T0 + 20) == [
+    assert history.account.roles.states(NODES[0], T0, T0 + 20) == [
         (T0, T0 + 5, (leader, 6)),
         (T0 + 5, T0 + 9, (silent, 6)),
     ], "the silence began with the last answer; nothing is known after the last poll"
@@ -148,9 +148,12 @@ def test_leader_changes_are_kept_once_and_the_first_leader_is_none() -> None:
     history = History()
     for at, node, term in ((1, NODES[0], 6), (20, NODES[1], 7), (21, NODES[1], 7), (40, NODES[0], 8)):
         history.apply(events.FactObserved(Fact(FactKind.LEADER_SERVING, T0 + at, node, term)))
-    assert [(change.node, change.term) for change in history.changes(T0, T0 + 60)] == [(NODES[1], 7), (NODES[0], 8)]
-    assert history.changes(T0, T0 + 30)[0].at == T0 + 20
-    assert history.leader_of(7) == NODES[1]
+    assert [(change.node, change.term) for change in history.account.roles.changes(T0, T0 + 60)] == [
+        (NODES[1], 7),
+        (NODES[0], 8),
+    ]
+    assert history.account.roles.changes(T0, T0 + 30)[0].at == T0 + 20
+    assert history.account.roles.leader_of.get(7) == NODES[1]
 
 
 def test_the_first_change_of_a_recording_that_begins_under_a_leader_is_one() -> None:
@@ -158,7 +161,7 @@ def test_the_first_change_of_a_recording_that_begins_under_a_leader_is_one() -> 
     leader, follower = NodeState.LEADER, NodeState.FOLLOWER
     history.apply(events.ClusterChanged(view(T0, leader, follower, follower, leader=NODES[0]), 0.0))
     history.apply(events.FactObserved(Fact(FactKind.LEADER_SERVING, T0 + 10, NODES[1], 7)))
-    assert [(change.node, change.term) for change in history.changes(T0, T0 + 60)] == [(NODES[1], 7)]
+    assert [(change.node, change.term) for change in history.account.roles.changes(T0, T0 + 60)] == [(NODES[1], 7)]
 
 
 def test_outages_join_the_time_without_a_leader_and_the_time_without_writes() -> None:
@@ -169,21 +172,24 @@ def test_outages_join_the_time_without_a_leader_and_the_time_without_writes() ->
     history.apply(events.FactObserved(Fact(FactKind.LEADER_SERVING, T0 + 12, NODES[1], 7)))
     history.apply(events.ClusterChanged(view(T0 + 20, refused, leader, follower, leader=NODES[1]), 0.0))
     history.apply(events.WindowClosed(WriteWindow(T0 + 9.9, T0 + 12.1, 0.05)))
-    (outage,) = history.outages(T0, T0 + 60, T0 + 20)
+    (outage,) = history.account.interruptions(T0, T0 + 60, T0 + 20)
     assert outage == pytest.approx((T0 + 9.9, T0 + 12.1, 2.2))
-    assert history.longest_without_writes(T0, T0 + 60) == pytest.approx(2.2)
-    assert history.outages(T0 + 11, T0 + 11.5, T0 + 20) == history.outages(T0, T0 + 60, T0 + 20)
+    assert history.account.interruptions(T0 + 11, T0 + 11.5, T0 + 20) == history.account.interruptions(
+        T0, T0 + 60, T0 + 20
+    )
 
 
 def test_an_open_window_grows_until_it_is_closed() -> None:
     history = History()
     history.apply(events.WritesAcknowledged(((T0, 3),), T0 + 0.2))
     history.apply(events.WritesAcknowledged((), T0 + 2, WriteWindow(T0 + 0.05, None, 0.05)))
-    assert history.windows(T0, T0 + 60, T0 + 2)[0] == pytest.approx((T0 + 0.05, T0 + 2, 1.95))
+    assert history.account.interruptions(T0, T0 + 60, T0 + 2)[0] == pytest.approx((T0 + 0.05, T0 + 2, 1.95))
     history.apply(events.WritesAcknowledged(((T0 + 2.05, 1),), T0 + 2.2))
-    assert history.windows(T0, T0 + 60, T0 + 2.2)[0] == pytest.approx((T0 + 0.05, T0 + 2.05, 2.0)), "it does not vanish"
+    assert history.account.interruptions(T0, T0 + 60, T0 + 2.2)[0] == pytest.approx((T0 + 0.05, T0 + 2.05, 2.0)), (
+        "it does not vanish"
+    )
     history.apply(events.WindowClosed(WriteWindow(T0 + 0.05, T0 + 2.1, 0.05)))
-    (window,) = history.windows(T0, T0 + 60, T0 + 3)
+    (window,) = history.account.interruptions(T0, T0 + 60, T0 + 3)
     assert window == pytest.approx((T0 + 0.05, T0 + 2.1, 2.05))
     assert history.last_ack == T0 + 2.05
 
@@ -193,11 +199,11 @@ def test_a_moment_has_its_figures() -> None:
     feed = Feed(T0)
     for event in feed.until(T0 + 40):
         history.apply(event)
-    fault = history.faults(T0, T0 + 40)[0]
+    fault = history.account.faults_between(T0, T0 + 40)[0]
     during = history.moment(fault.at + 0.3, T0 + 40)
     assert during.leader is None
     assert during.states[NODES[0]] is NodeState.REFUSED
-    assert during.without_writes_s is not None
+    assert during.outage.fault == fault
     assert during.faults == (fault,)
     before = history.moment(fault.at - 3, T0 + 40)
     assert (before.leader, before.term) == (NODES[0], 6)
@@ -248,7 +254,7 @@ def test_an_hour_with_elections_takes_little_memory() -> None:
         after, _ = tracemalloc.get_traced_memory()
     finally:
         tracemalloc.stop()
-    assert len(history.changes(T0, T0 + 3_660)) > 300
+    assert len(history.account.roles.changes(T0, T0 + 3_660)) > 300
     assert after - before < 6_000_000, f"{(after - before) / 1e6:.1f} MB"
     oldest = history.samples(T0, T0 + 60)
     assert oldest, "the first minute is still there"

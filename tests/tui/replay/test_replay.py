@@ -231,9 +231,12 @@ def visible(picture: Picture) -> tuple[object, ...]:
     return (
         *(state.phase, state.view, state.running, state.open_window, state.elections, state.done_to, state.ended),
         *(rows, list(state.log.lines), state.log.total, state.events, state.exit_code, picture.window.run),
-        *(history.samples(START, end), history.acks(START, 0.5, 200), history.terms(START, end)),
-        *([history.states(node, START, end) for node in history.nodes], history.faults(START, end)),
-        *(history.changes(START, end), [history.health(node) for node in history.nodes]),
+        *(history.samples(START, end), history.acks(START, 0.5, 200), history.account.roles.term.between(START, end)),
+        *(
+            [history.account.roles.states(node, START, end) for node in history.nodes],
+            history.account.faults_between(START, end),
+        ),
+        *(history.account.roles.changes(START, end), [history.health(node) for node in history.nodes]),
     )
 
 

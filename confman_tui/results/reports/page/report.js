@@ -127,6 +127,8 @@
       return low;
     };
     const hover = (event) => {
+      // a watch has no seconds, only lanes
+      if (!data.t.length) return words.has(event.target) ? show([[words.get(event.target)]], event.clientX, event.clientY) : hide();
       const at = momentOf(inPicture(event.currentTarget, event)), row = rowAt(at), x = place(data.t[row] + data.s[row] / 2);
       for (const graph of graphs) { graph.cross.setAttribute("x1", x); graph.cross.setAttribute("x2", x); }
       const held = words.get(event.target);

@@ -1,0 +1,99 @@
+"""Who led when and in which term, and what each node was: the part of an account that lanes show.
+
+All times are seconds since the epoch on the program's steady clock.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from copy import copy
+from dataclasses import dataclass
+
+from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState
+from confman_tui.results.track import Track
+
+MOST_KEPT = 5_000
+"""Of each kind of thing that happened, the latest so many are kept."""
+
+
+@dataclass(frozen=True, slots=True)
+class LeaderChange:
+    """From this moment on, another node leads, or the same one in another term."""
+
+    at: float
+    node: str
+    term: int | None
+
+
+class Roles:
+    """Takes views and facts in order. Facts have the exact times; a view may stand for several that it replaced."""
+
+    def __init__(self) -> None:
+        self.known_until: float | None = None
+        """The time of the latest view."""
+        self.leader: Track[str | None] = Track()
+        """Its base URL; None while no node led."""
+        self.term: Track[int] = Track()
+        """The highest term seen."""
+        self.nodes: dict[str, Track[tuple[NodeState, int | None]]] = {}
+        """Each node's state and term, by base URL."""
+        self.leader_of: dict[int, str] = {}
+        """By term, the last node that was seen to lead it."""
+        self._changes: deque[LeaderChange] = deque(maxlen=MOST_KEPT)
+        self._led: tuple[str, int | None] | None = None
+
+    def copy(self) -> Roles:
+        """An independent copy."""
+        kept = copy(self)
+        for name in ("leader", "term", "leader_of", "_changes"):
+            setattr(kept, name, getattr(self, name).copy())
+        kept.nodes = {node: track.copy() for node, track in self.nodes.items()}
+        return kept
+
+    def take(self, news: ClusterView | Fact) -> None:
+        """Take the view after a poll, or a change that a poll showed."""
+        match news:
+            case ClusterView():
+                self._view(news)
+            case Fact(FactKind.TERM_ADVANCED, at, term=int(term)):
+                self.term.set(at, term)
+            case Fact(FactKind.LEADER_LOST, at):
+                self.leader.set(at, None)
+            case Fact(FactKind.LEADER_SERVING, at, str(node)):
+                self.leader.set(at, node)
+                if self._led not in (None, (node, news.term)):
+                    self._changes.append(LeaderChange(at, node, news.term))
+                self._leads(node, news.term)
+
+    def _view(self, view: ClusterView) -> None:
+        since = view.leader_since
+        for node in view.nodes:
+            track = self.nodes.setdefault(node.node, Track())
+            if node.state is not NodeState.UNKNOWN and (last := track.last) != (node.state, node.term):
+                # If the state changed, the time when it began; if only the term changed, now.
+                began = node.since if last is None or last[0] is not node.state else None
+                track.set(min(began or view.at, view.at), (node.state, node.term))
+                if view.leader is None and node.node == self.leader.last:
+                    since = began  # the poll that showed the loss may have ended much later
+        if self.leader.last != view.leader or not self.leader:
+            self.leader.set(min(since or view.at, view.at), view.leader)
+        if view.leader is not None and self._led is None:
+            self._leads(view.leader, view.term)  # a kept run begins long after its first leader was seen to serve
+        if view.term is not None and self.term.last != view.term:
+            self.term.set(view.at, view.term)
+        self.known_until = max(self.known_until or view.at, view.at)
+
+    def _leads(self, node: str, term: int | None) -> None:
+        self._led = (node, term)
+        if term is not None:
+            self.leader_of[term] = node
+        if len(self.leader_of) > MOST_KEPT:
+            del self.leader_of[next(iter(self.leader_of))]
+
+    def states(self, node: str, start: float, end: float) -> list[tuple[float, float, tuple[NodeState, int | None]]]:
+        """(start, end, (state, term)) of a node within this stretch, as far as known."""
+        return self.nodes[node].between(start, min(end, self.known_until or start)) if node in self.nodes else []
+
+    def changes(self, start: float, end: float) -> tuple[LeaderChange, ...]:
+        """Changes of leader within this stretch; the first leader seen is none."""
+        return tuple(change for change in self._changes if start <= change.at < end)
