@@ -12,11 +12,12 @@ import contextlib
 import json
 import ssl
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import replace
 from math import ceil
 
 import httpx
 
-from confman_tui.cluster.addresses import normalise
+from confman_tui.cluster.addresses import is_loopback, normalise
 from confman_tui.cluster.bounds import HEALTH_BYTES
 from confman_tui.cluster.exchange import compression_of
 from confman_tui.cluster.http_failures import classify, plain
@@ -30,10 +31,12 @@ from confman_tui.core.clock import now as program_clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.values import size_words
 from confman_tui.systems import CONFMAN
-from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
+from confman_tui.systems.interface import UNKNOWN_CLIENT, Request, StatusError, StatusReader, System
 
 DEADLINE_S = 0.39
 """A poll without an answer for this long has failed. (A late answer is reported earlier.)"""
+HANDSHAKES = 3
+"""Round trips that a new connection takes at most: one for TCP, two for TLS."""
 STAGGER_S = 0.004
 """Seconds between the polls of two nodes. If all were polled at once, each node's latency would include this program's
 work for the others."""
@@ -44,8 +47,10 @@ Identify = Callable[[Mapping[str, str], str], Awaitable[Mapping[str, str]]]
 """See `confman_tui.cluster.exchange.Exchange.headers_instead_of`."""
 
 
-def parse_answer(node: str, sent: float, answered: float, status: int, body: bytes, system: System = CONFMAN) -> Poll:
-    """Make a `Poll` from an HTTP answer. Never raises, whatever the answer contains.
+def parse_answer(
+    node: str, sent: float, answered: float, status: int, body: bytes, system: StatusReader = CONFMAN
+) -> Poll | None:
+    """Make a `Poll` from an HTTP answer; None if the poll needs a further one. Never raises, whatever it contains.
 
     Args:
         node: base URL of the node asked.
@@ -53,13 +58,15 @@ def parse_answer(node: str, sent: float, answered: float, status: int, body: byt
         answered: when the answer was complete.
         status: HTTP status.
         body: of the answer.
-        system: what the node is.
+        system: what the node is, or its reader.
     """
     try:
         said = system.status(status, body)
     except StatusError as error:
         kind = PollKind.NOT_CONFMAN if error.foreign else PollKind.WRONG
         return Poll(node, sent, answered, kind, detail=str(error))
+    if said is None:
+        return None
     leader = said.leader
     if leader is not None and said.member is None:
         leader = normalise(leader)
@@ -115,46 +122,54 @@ class _NodePoller:
         self._ask_with(system.headers(""))
         self._transport = LightTransport(tls if tls is not None else plain_context())
         self._kept = False
+        self._far = node.startswith("https:") or not is_loopback(node)
+        """Whether connecting and asking may take longer than the deadline, although each step is in time."""
+        self.forget()
+
+    def forget(self) -> None:
+        """Rely on no earlier answer from the next poll on."""
+        self._reader = self._system.status_reader()
 
     def _ask_with(self, identity: Mapping[str, str]) -> None:
-        self._identity, asked = identity, self._system.status_request
-        headers = {**identity, **asked.headers, "Connection": "keep-alive"}
-        self._request = httpx.Request(asked.method, self._node + asked.path, content=asked.body, headers=headers)
+        self._identity = identity
+        self._requests: dict[str, httpx.Request] = {}
 
-    async def _ask(self) -> tuple[int, bytes]:
-        response = await self._transport.handle_async_request(self._request)
+    async def _ask(self, asked: Request) -> tuple[int, bytes]:
+        if (request := self._requests.get(asked.path)) is None:
+            headers = {**self._identity, **asked.headers, "Connection": "keep-alive"}
+            request = httpx.Request(asked.method, self._node + asked.path, content=asked.body, headers=headers)
+            self._requests[asked.path] = request
+        async with asyncio.timeout(self._deadline_s * (1 + HANDSHAKES * (self._far and not self._kept))):
+            response = await self._transport.handle_async_request(request)
         body = b"".join(response.iter_raw())
         if body[:1] != b"{" or len(body) > HEALTH_BYTES:
             _refuse(response.status_code, response.headers, body)
         return response.status_code, body
 
     async def poll(self) -> Poll:
-        """Poll once; give up after the deadline."""
-        sent = self._clock()
+        """Poll once; give up when an answer misses the deadline."""
+        sent, reader, poll, requests = self._clock(), self._reader, None, 0
         try:
-            async with asyncio.timeout(self._deadline_s):
-                try:
-                    status, body = await self._ask()
-                except (httpx.ReadError, httpx.WriteError, httpx.RemoteProtocolError) as error:
-                    # If a node has closed the persistent connection (because it was idle, killed or restarted), that
-                    # says nothing about its present state. A GET can be repeated, and a new connection shows the state.
-                    if not self._kept or classify(error)[0] is not PollKind.RESET:
-                        raise
-                    self._kept = False
-                    status, body = await self._ask()
-            self._kept = True
-        except TimeoutError:
-            self._kept = False
-            return Poll(self._node, sent, self._clock(), PollKind.TIMEOUT, detail="no answer in time")
-        except _AnswerRefusedError as error:
-            self._kept = False
-            return Poll(self._node, sent, self._clock(), PollKind.NOT_CONFMAN, detail=str(error))
+            while poll is None:
+                asked, requests = self._clock(), requests + 1
+                status, body = await self._ask(reader.status_request)
+                answered, was_kept, self._kept = self._clock(), self._kept, True
+                if self._far and not was_kept and answered - asked > self._deadline_s:
+                    sent = answered  # an answer counts for the time of its question: ask again, now that it is quick
+                    continue
+                self._far = (answered - asked) * 2 * HANDSHAKES > self._deadline_s
+                poll = parse_answer(self._node, sent, answered, status, body, reader)
         except Exception as error:
             # The error becomes the node's state: if the poller ended, the node would no longer be watched.
-            self._kept = False
-            kind, detail = classify(error)
-            return Poll(self._node, sent, self._clock(), kind, detail=detail)
-        poll = parse_answer(self._node, sent, self._clock(), status, body, self._system)
+            refused = isinstance(error, _AnswerRefusedError)
+            kind, detail = (PollKind.NOT_CONFMAN, str(error)) if refused else classify(error)
+            was_kept, self._kept = self._kept, False
+            self.forget()
+            # If a node has closed the persistent connection (because it was idle, killed or restarted), that says
+            # nothing about its present state. The question can be repeated, and a new connection shows the state.
+            if was_kept and requests == 1 and kind is PollKind.RESET:
+                return await self.poll()
+            return Poll(self._node, sent, self._clock(), kind, detail=detail, requests=requests)
         # only a node that is this system, and asks for it, gets the key or a token
         wanted = poll.kind is PollKind.WRONG and self._system.outcome(status, body).meaning in UNKNOWN_CLIENT
         if wanted and self._identify is not None and sent >= self._identified + IDENTIFY_EVERY_S:
@@ -162,7 +177,7 @@ class _NodePoller:
                 self._ask_with(await self._identify(self._identity, self._node))
             self._identified = self._clock()
             return await self.poll()
-        return poll
+        return poll if requests == 1 else replace(poll, requests=requests)
 
     async def aclose(self) -> None:
         await self._transport.aclose()
@@ -213,6 +228,8 @@ class Poller:
         self._sleepers: dict[str, asyncio.Event] = {}
         """Per node: wakes its task before its next poll is due."""
         self._tasks: list[asyncio.Task[None]] = []
+        self._pollers: dict[str, _NodePoller] = {}
+        self._terms: dict[str, int] = {}
 
     def start(self) -> None:
         """Begin; needs a running event loop."""
@@ -247,6 +264,10 @@ class Poller:
         await asyncio.gather(*tasks, return_exceptions=True)
 
     def _report(self, poll: Poll) -> None:
+        if poll.term is not None and self._terms.setdefault(poll.node, poll.term) != poll.term:
+            self._terms[poll.node] = poll.term
+            for node in self._pollers.keys() - {poll.node}:
+                self._pollers[node].forget()
         try:
             self._on_poll(poll)
         except Exception as error:
@@ -258,6 +279,7 @@ class Poller:
     async def _watch(self, node: str, place: int) -> None:
         loop = asyncio.get_running_loop()
         poller = _NodePoller(node, self._clock, self._deadline_s, self._tls, self._system, self._identify)
+        self._pollers[node] = poller
         try:
             # The first polls don't wait for their place in the grid, so that the cluster's state is known at once.
             self._report(await self._ask(poller, node))

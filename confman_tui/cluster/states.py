@@ -55,6 +55,8 @@ class Poll:
     """What went wrong, in words, as plain text (may hold a node's text: never show it as markup)."""
     own_name: str | None = None
     """What the node calls itself, where its answer tells it: its address or its ID, in the same form as ``leader``."""
+    requests: int = 1
+    """How many it took."""
 
 
 class NodeState(StrEnum):

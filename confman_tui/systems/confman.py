@@ -23,6 +23,7 @@ from confman_tui.systems.interface import (
     Series,
     Status,
     StatusError,
+    StatusReader,
     Writer,
     described,
     line,
@@ -120,6 +121,10 @@ class Confman:
         if not isinstance(leader, str | None):
             raise StatusError(f"leader {line(json.dumps(leader))} is no address of a node", foreign=False)
         return Status(role == "leader", code == 200, term, leader)
+
+    def status_reader(self) -> StatusReader:
+        """See `System`: each answer says everything."""
+        return self
 
     def headers(self, secret: str) -> dict[str, str]:
         """See `System`."""

@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 from base64 import b64encode
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from os.path import commonprefix
 from typing import Any, Final, Generic, TypeVar
 from urllib.parse import quote
@@ -43,6 +44,10 @@ _ASKED: Final = {"": "?consistent", _CONSISTENT: "?consistent", "default": "", "
 """By consistency, what stands behind a key."""
 _VALUE: Final = b'"Value":"'
 _TRUE: Final = b"true"
+_LEADER: Final = Request("GET", "/v1/status/leader")
+_SERVERS: Final = Request("GET", "/v1/operator/raft/configuration?stale")
+_REMEMBERED_POLLS: Final = 40
+"""After so many polls without a change, term and vote are asked for again."""
 
 _OF_STATUS: Final = {
     200: Outcome(Meaning.DONE, False),
@@ -125,6 +130,10 @@ class Consul:
         known = isinstance(leader, str) and leader != ""
         leads = state == "Leader" and known
         return Status(leads, known and votes, int(term), leader if known else None, address, version)
+
+    def status_reader(self) -> _Roles:
+        """See `System`."""
+        return _Roles(self)
 
     def headers(self, secret: str) -> dict[str, str]:
         """See `System`."""
@@ -216,6 +225,46 @@ def _host(address: str) -> str:
 
 def _path(key: str) -> str:
     return f"/v1/kv/{quote(key, safe='/')}"
+
+
+class _Roles:
+    """Follows a server's role: who leads by ``/v1/status/leader``, whether it has a vote by ``/v1/operator/raft``.
+
+    Neither tells the term or which server answers. For those the agent's description of itself is needed, of 8 KB:
+    it is read only after a change, and until the server is ready again. It also stands in for the list of servers where
+    the token may not read that.
+    """
+
+    def __init__(self, consul: Consul) -> None:
+        self._consul = consul
+        self.status_request = consul.status_request
+        self._known: Status | None = None
+        self._polls = 0
+        self._may_list = True
+
+    def status(self, code: int, body: bytes) -> Status | None:
+        asked, self.status_request = self.status_request, self._consul.status_request
+        known = self._known
+        if known is not None and asked is _LEADER:
+            self._polls += 1
+            if code != 200 or body.strip() != json.dumps(known.leader).encode():
+                return None
+        elif known is not None and asked is _SERVERS:
+            try:
+                votes = any(one["Address"] == known.member and one["Voter"] for one in json.loads(body)["Servers"])
+                known = self._known = replace(known, ready=votes)
+            except (ValueError, KeyError, TypeError, RecursionError):
+                self._may_list = False
+        else:
+            known = self._known = self._consul.status(code, body)
+            self._polls = 0
+            # without a leader, a server that has just started holds that request for 7 s
+            if known.leader is not None and self._may_list:
+                self.status_request = _SERVERS
+                return None
+        if known.ready and self._polls < _REMEMBERED_POLLS:
+            self.status_request = _LEADER
+        return known
 
 
 class _Writer:

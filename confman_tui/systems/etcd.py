@@ -29,6 +29,7 @@ from confman_tui.systems.interface import (
     Series,
     Status,
     StatusError,
+    StatusReader,
     Writer,
     described,
     line,
@@ -132,6 +133,10 @@ class Etcd:
         return Status(
             known and leader == member, known, int(term), leader if known else None, member, line(answer["version"])
         )
+
+    def status_reader(self) -> StatusReader:
+        """See `System`: each answer says everything."""
+        return self
 
     def headers(self, secret: str) -> dict[str, str]:
         """See `System`."""

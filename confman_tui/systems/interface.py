@@ -254,6 +254,17 @@ class Metrics:
     """Bytes that the node may store, and those in use; None: there is no such limit."""
 
 
+class StatusReader(Protocol):
+    """Follows one node's `Status` from poll to poll. It may remember earlier answers: it is replaced when a poll fails,
+    and when any node's term changes."""
+
+    status_request: Request
+    """What to ask next."""
+
+    def status(self, code: int, body: bytes) -> Status | None:
+        """The status by the answer to that; None: the next request is needed too. Raises StatusError."""
+
+
 class System(Protocol):
     """One Raft system."""
 
@@ -264,6 +275,9 @@ class System(Protocol):
 
     def status(self, code: int, body: bytes) -> Status:
         """A node's status, from its answer with this HTTP status. Raises StatusError."""
+
+    def status_reader(self) -> StatusReader:
+        """For the polls of one node."""
 
     def headers(self, secret: str) -> dict[str, str]:
         """The headers of each request. ``secret``: the API key or the token; empty: none."""

@@ -112,3 +112,46 @@ def test_the_status_names_servers_by_their_own_addresses():
         with pytest.raises(StatusError) as error:
             CONSUL.status(code, body)
         assert error.value.foreign is foreign
+
+
+SELF, LEADER, SERVERS = "/v1/agent/self", "/v1/status/leader", "/v1/operator/raft/configuration?stale"
+
+
+def healthy():
+    whats = {SELF: "role, leader, term", LEADER: "leader", SERVERS: "members"}
+    return {path: (200, body_of(recorded(what, "healthy"))) for path, what in whats.items()}
+
+
+def poll(reader, answers):
+    """The status, and the paths that were asked for it."""
+    asked, status = [], None
+    while status is None:
+        asked.append(reader.status_request.path)
+        status = reader.status(*answers[asked[-1]])
+    return status, asked
+
+
+def test_a_calm_server_is_only_asked_who_leads_and_a_change_shows_in_the_same_poll():
+    reader, answers = CONSUL.status_reader(), healthy()
+    first, asked = poll(reader, answers)
+    assert (first.ready, first.leader, asked) == (True, "127.0.0.1:8313", [SELF, SERVERS])
+    assert [poll(reader, answers) for _ in range(41)] == [(first, [LEADER])] * 40 + [(first, [SELF, SERVERS])]
+    answers |= {LEADER: (200, b'""'), SELF: (200, body_of(recorded("role, leader, term during the election")))}
+    electing, asked = poll(reader, answers)
+    assert (electing.leader, asked) == (None, [LEADER, SELF])
+    assert poll(reader, answers) == (electing, [SELF])
+
+
+def test_a_server_without_a_vote_is_not_ready_until_it_has_one():
+    reader, answers = CONSUL.status_reader(), healthy()
+    without = answers[SERVERS][1].replace(b'"Voter":true', b'"Voter":false')
+    assert not poll(reader, {**answers, SERVERS: (200, without)})[0].ready
+    assert poll(reader, answers)[0].ready
+
+
+@pytest.mark.parametrize("answer", [(403, b"Permission denied"), (200, b'{"Servers":[7]}'), (200, b"[]")])
+def test_a_list_of_servers_that_is_refused_is_not_needed_and_not_asked_for_again(answer):
+    reader = CONSUL.status_reader()
+    polls = [poll(reader, {**healthy(), SERVERS: answer}) for _ in range(100)]
+    assert all(status.ready for status, _ in polls)
+    assert sum(SERVERS in asked for _, asked in polls) == 1

@@ -317,7 +317,7 @@ class Observer:
         writes = self._writes
         match message:
             case NodePolled(poll):
-                self.polls += 1
+                self.polls += poll.requests
                 self._on_poll(poll)
             case NodeScraped(scrape):
                 self.scrapes += 1
