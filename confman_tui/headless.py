@@ -328,6 +328,8 @@ class JsonLines(Printer):
         super().__init__(sys.stderr)
         self.unread = asyncio.Event()
         """Set when nobody reads the lines any more."""
+        self.error: OSError | None = None
+        """Why they can't be written, unless their reader has left."""
 
     def __call__(self, event: Event) -> None:
         """Print the event, if it is news."""
@@ -337,8 +339,9 @@ class JsonLines(Printer):
     def write(self, line: dict[str, Any]) -> None:
         """Print one object."""
         try:
-            print(json.dumps(line, ensure_ascii=False), flush=True)
-        except OSError:
+            print(json.dumps(line), flush=True)
+        except OSError as error:
+            self.error = None if isinstance(error, BrokenPipeError) else error
             self.unread.set()
 
 
@@ -355,6 +358,8 @@ def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
             end.cancel()
         if lines is not None:
             lines.write(last_line(session))
+            if lines.error is not None:
+                raise errors.UsageError(f"standard output can't be written: {lines.error.strerror}")
         else:
             write_result(session.headline())
 

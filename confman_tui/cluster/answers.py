@@ -15,7 +15,7 @@ from confman_tui.cluster.api import (
     RedirectedAwayError,
     RejectedError,
 )
-from confman_tui.cluster.http_failures import plain
+from confman_tui.cluster.http_failures import GATEWAY, plain
 from confman_tui.cluster.redirects import FOLLOWED, NO_LOCATION, cleaned
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems.interface import Meaning, Outcome, System
@@ -47,6 +47,10 @@ class Answer:
 def error_of(answer: Answer, name: str, system: System) -> ClusterError:
     """The error that an unexpected answer means. ``name`` is the node's, for the sentence."""
     meaning, _, text = answer.outcome
+    if meaning not in _ERRORS and (answer.status >= 500 or answer.status == 429):
+        text = text or plain(answer.body[:1024].decode("utf-8", "replace")) or "no reason given"
+        passing = answer.status in (429, *GATEWAY)
+        return (NotReplicatedError if passing else RejectedError)(f"{answer.status} from {name}: {text}")
     if meaning not in _ERRORS:
         return not_confman(answer, system)
     kind, words = _ERRORS[meaning]

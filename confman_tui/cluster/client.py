@@ -28,7 +28,7 @@ from confman_tui.cluster.api import (
     WriteAttempt,
 )
 from confman_tui.cluster.exchange import Exchange, Opened
-from confman_tui.cluster.http_failures import classify, plain
+from confman_tui.cluster.http_failures import GATEWAY, classify, plain
 from confman_tui.cluster.metrics.exposition import ExpositionError, gauge
 from confman_tui.cluster.node_names import short_names
 from confman_tui.cluster.states import PollKind
@@ -264,6 +264,8 @@ class ConfmanClient:
             answer = await self._exchange.send(node, self.system.status_request, bounds.HEALTH_BYTES)
             return self.system.status(answer.status, answer.body)
         except StatusError as error:
+            if error.foreign and answer.status in GATEWAY:
+                raise UnreachableError(f"{self._short.get(node, node)} {error}", PollKind.RESET) from None
             raise (NotConfmanError if error.foreign else RejectedError)(str(error)) from None
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)

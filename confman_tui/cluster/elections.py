@@ -44,6 +44,8 @@ class WriteWindow:
     """The middle between the shortest and the longest possible time without possible writes."""
     from_poll: bool = False
     """Set if there was no attempt to write before: ``start`` is then the last poll that showed a working leader."""
+    stood_still_s: float = 0.0
+    """For how long this program itself did not run within it, at least: it was stopped, or had no core."""
 
     @property
     def seconds(self) -> float | None:

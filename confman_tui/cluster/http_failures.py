@@ -11,6 +11,8 @@ from confman_tui.cluster.states import PollKind
 from confman_tui.cluster.tls import tls_failure, wants_certificate
 from confman_tui.core.lacking import chain, lacking
 
+GATEWAY = (502, 503, 504)
+"""Statuses of a proxy that can't reach the node behind it."""
 _MAX_TEXT = 120
 
 

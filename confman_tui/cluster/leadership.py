@@ -193,7 +193,10 @@ class ClusterRecord:
         if node.claims and poll.leader is not None and names.match(poll.leader) != node.url:
             lasting = node.claim == node.term and poll.sent - node.claim_since > _REMNANT_S
             if lasting or names.match(poll.leader) is None:
-                names.learn(poll.leader, node.url)
+                # With crossed tunnels, the node at that address follows "itself" for longer than any elected one.
+                there, needed_s = self.nodes.get(poll.leader), 0.0 if names.crossed else ELECTED_S
+                follows = there is not None and not there.claims and there.naming == (there.url, node.term)
+                names.learn(poll.leader, node.url, sure=follows and poll.sent - node.claim_since > needed_s)
         node.names = names.match(poll.leader) or poll.leader
         if node.naming != (node.names, node.term):
             node.naming, node.named_since = (node.names, node.term), poll.sent

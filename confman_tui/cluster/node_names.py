@@ -31,7 +31,7 @@ class NodeNames:
     it: the polls themselves, redirects of both HTTP clients, the load and its workers. Each name leads to a configured
     node, so neither a request nor the API key ever goes to an address that the user did not name.
 
-    A name means the configured node with the same address, else the node that called itself so, else the only one with
+    A name means the node that called itself so, else the configured node with the same address, else the only one with
     that port. The last is a guess, which `refute` ends.
     """
 
@@ -51,7 +51,7 @@ class NodeNames:
         """The configured node that a name in a node's answer means, or None. An address must be a normalised base
         URL."""
         if name is None or name in self._nodes:
-            return name
+            return name and self.others.get(name, name)
         known = self.others.get(name)
         if known is None and "://" in name and name not in self._foreign:
             known = self._by_port.get(port_of(name))
@@ -60,9 +60,16 @@ class NodeNames:
                 self._guessed.add(name)
         return known
 
-    def learn(self, name: str, node: str) -> None:
-        """Learn that a node calls itself so."""
-        if name not in self._nodes:
+    @property
+    def crossed(self) -> bool:
+        """Whether some node calls itself by another configured node's address."""
+        return not self._nodes.isdisjoint(self.others)
+
+    def learn(self, name: str, node: str, *, sure: bool = False) -> None:
+        """Learn that a node calls itself so. Only if that is ``sure`` may the name be another node's address."""
+        if name == node:
+            self.others.pop(name, None)
+        elif sure or name not in self._nodes:
             self._guessed.discard(name)
             self._foreign.pop(name, None)
             self._note(name, node)

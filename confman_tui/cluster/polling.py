@@ -20,12 +20,12 @@ import httpx
 from confman_tui.cluster.addresses import is_loopback, normalise
 from confman_tui.cluster.bounds import HEALTH_BYTES
 from confman_tui.cluster.exchange import compression_of
-from confman_tui.cluster.http_failures import classify, plain
+from confman_tui.cluster.http_failures import GATEWAY, classify, plain
 from confman_tui.cluster.light_transport import LightTransport
 from confman_tui.cluster.redirects import FOLLOWED, OTHERS, cleaned
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.cluster.tls import plain_context
-from confman_tui.cluster.watch_mode import DEFAULT_POLL_S, LATE_POLL_S
+from confman_tui.cluster.watch_mode import DEADLINE_S, DEFAULT_POLL_S, LATE_POLL_S
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
 from confman_tui.core.errors import ClusterError
@@ -33,8 +33,6 @@ from confman_tui.settings.values import size_words
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import UNKNOWN_CLIENT, Request, StatusError, StatusReader, System
 
-DEADLINE_S = 0.39
-"""A poll without an answer for this long has failed. (A late answer is reported earlier.)"""
 HANDSHAKES = 3
 """Round trips that a new connection takes at most: one for TCP, two for TLS."""
 STAGGER_S = 0.004
@@ -63,7 +61,8 @@ def parse_answer(
     try:
         said = system.status(status, body)
     except StatusError as error:
-        kind = PollKind.NOT_CONFMAN if error.foreign else PollKind.WRONG
+        other = PollKind.RESET if status in GATEWAY else PollKind.NOT_CONFMAN
+        kind = other if error.foreign else PollKind.WRONG
         return Poll(node, sent, answered, kind, detail=str(error))
     if said is None:
         return None
@@ -89,6 +88,10 @@ def parse_answer(
 
 class _AnswerRefusedError(Exception):
     """An answer that is refused whatever its body contains. The text says why, and can follow the node's name."""
+
+
+class _StoodStillError(Exception):
+    """This process did not run while an answer was due: that it was not read says nothing of the node."""
 
 
 def _refuse(status: int, headers: httpx.Headers, body: bytes) -> None:
@@ -139,8 +142,14 @@ class _NodePoller:
             headers = {**self._identity, **asked.headers, "Connection": "keep-alive"}
             request = httpx.Request(asked.method, self._node + asked.path, content=asked.body, headers=headers)
             self._requests[asked.path] = request
-        async with asyncio.timeout(self._deadline_s * (1 + HANDSHAKES * (self._far and not self._kept))):
-            response = await self._transport.handle_async_request(request)
+        limit_s, began = self._deadline_s * (1 + HANDSHAKES * (self._far and not self._kept)), self._clock()
+        try:
+            async with asyncio.timeout(limit_s):
+                response = await self._transport.handle_async_request(request)
+        except TimeoutError:
+            if self._clock() - began > limit_s + DEADLINE_S:
+                raise _StoodStillError from None
+            raise
         body = b"".join(response.iter_raw())
         if body[:1] != b"{" or len(body) > HEALTH_BYTES:
             _refuse(response.status_code, response.headers, body)
@@ -167,7 +176,7 @@ class _NodePoller:
             self.forget()
             # If a node has closed the persistent connection (because it was idle, killed or restarted), that says
             # nothing about its present state. The question can be repeated, and a new connection shows the state.
-            if was_kept and requests == 1 and kind is PollKind.RESET:
+            if isinstance(error, _StoodStillError) or (was_kept and requests == 1 and kind is PollKind.RESET):
                 return await self.poll()
             return Poll(self._node, sent, self._clock(), kind, detail=detail, requests=requests)
         # only a node that is this system, and asks for it, gets the key or a token

@@ -63,7 +63,7 @@ def target_of(
     if node is None:
         return None
     known = {normalise(configured) or configured: configured for configured in nodes}
-    return known.get(node) or _by_loopback(node, known) or known.get(others.get(node, ""))
+    return known.get(others.get(node, node)) or _by_loopback(node, known)
 
 
 def cleaned(location: str) -> str:

@@ -18,7 +18,7 @@ class PollKind(StrEnum):
     REFUSED = "refused"
     """The connection was refused: no process listens."""
     RESET = "reset"
-    """The connection was closed or reset before the whole answer came."""
+    """The connection was closed or reset before the whole answer came; or a proxy can't reach the node."""
     TIMEOUT = "timeout"
     """No answer within the deadline."""
     NOT_CONFMAN = "not_confman"

@@ -13,6 +13,8 @@ from confman_tui.cluster.states import FAILED_STATES, WELL_STATES, ClusterView, 
 
 DEFAULT_POLL_S = 0.25
 DEFAULT_POLL_ALERT_S = 0.05
+DEADLINE_S = 0.39
+"""By default, a poll without an answer for this long has failed. (A late answer is reported earlier.)"""
 PROBE_TIMEOUT_S = 2.0
 """Default deadline of a probe write."""
 PROBE_IDLE_S = 1.0
@@ -51,6 +53,8 @@ class WatchPace:
     """The same while alert."""
     probe_s: float | None = None
     """A probe write is sent when no write was started for this long, calm or alert; 0: never; None: as needed."""
+    poll_timeout_s: float = DEADLINE_S
+    """After which a poll is given up."""
 
     def polls_every(self, alert: bool) -> float:
         """Seconds between two polls of one node."""

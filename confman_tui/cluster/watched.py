@@ -18,6 +18,8 @@ class Watched:
         """The latest view; None before the first."""
         self.began: float | None = None
         """The time of the first view."""
+        self.ever_led = False
+        """Whether a leader was seen at all."""
         self.longest_s = 0.0
         """The longest time without a leader that is over, in seconds."""
         self.evidence = ""
@@ -52,6 +54,7 @@ class Watched:
                 self.evidence = news.evidence if news.cause is ElectionCause.SPURIOUS else self.evidence
         if isinstance(news, ClusterView):
             self.began, self.view = self.began or news.at, news
+            self.ever_led |= news.leader is not None
 
     @property
     def elections(self) -> Mapping[ElectionCause, int]:

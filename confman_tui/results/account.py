@@ -134,6 +134,8 @@ class Account:
         else:
             near = [one for one in self.faults_between(start - _NEAR_S, start + _NEAR_S) if one.kind in HURTING]
             fault = near[-1] if near else None
+            if window.stood_still_s > (end - start) / 2:
+                cause = "not the cluster's doing: this program stood still"
         return Outage(start, end - start, window.uncertainty_s, fault, cause, lasting=window.end is None)
 
     def interruptions(self, start: float, end: float, now: float) -> list[tuple[float, float, float]]:

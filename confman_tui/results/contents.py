@@ -125,7 +125,7 @@ def results_only(directory: Path, *, as_json: bool = False) -> str:
         tier = tiers.pop() if len(tiers) == 1 else None
         series = [series_document(one) for one in loaded.series]
         document = json_document(loaded.cluster, tier, loaded.results, loaded.problems, series)
-        return json.dumps(document, indent=2, ensure_ascii=False)
+        return json.dumps(document, indent=2)
     tables = [results_table(loaded.results)] if loaded.results else []
     text = "\n\n".join([*tables, *(series_table(one) for one in loaded.series)])
     return "\n".join([text, *(one_line(problem, 300) for problem in loaded.problems)])

@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Protocol
 
 from confman_tui.cluster.api import NotConfmanError
@@ -88,6 +89,8 @@ class Monitor:
     on_return: Callable[[Operation], None]
     """The same for operations that check whether a returned node has caught up."""
     _worst_lag_s = 0.0
+    _stood_still = (0.0, 0.0)
+    """From when to when this process last did not run for a noticeable time."""
     _view_emitted_at = 0.0
     _loop: asyncio.AbstractEventLoop | None = None
     _untrusted: dict[str, str]
@@ -224,7 +227,8 @@ class Monitor:
         term = f"term {view.term}; " if view.term is not None else ""
         stranger = f"; leader {view.stranger} is not among --nodes" if view.stranger is not None else ""
         lacking = f"{self._lacking}; " if self._lacking else ""
-        return f"{lacking}{term}{', '.join(parts)}{stranger}"
+        slow = "; --poll-timeout gives slow nodes more time" * all(one.state is NodeState.SILENT for one in view.nodes)
+        return f"{lacking}{term}{', '.join(parts)}{stranger}{slow}"
 
     async def wait_for(self, condition: Callable[[ClusterView], bool], deadline_s: float) -> bool:
         """Wait until the view fulfils a condition; False if it does not within the deadline."""
@@ -314,7 +318,8 @@ class Monitor:
             self._emit(WritesAcknowledged(drained.counts, drained.at, drained.open_window))
         for window in drained.closed:
             self.windows.append(window)
-            self._emit(WindowClosed(window))
+            still_s = min(self._stood_still[1], window.end or drained.at) - max(self._stood_still[0], window.start)
+            self._emit(WindowClosed(replace(window, stood_still_s=max(still_s, 0.0))))
         self.listener.on_writes(drained)
 
     def _is_calm_run(self) -> bool:
@@ -337,6 +342,8 @@ class Monitor:
             await asyncio.sleep(wait_s)
             self.loop_lag_s = max(0.0, loop.time() - due)
             self._worst_lag_s = max(self._worst_lag_s, self.loop_lag_s)
+            if self.loop_lag_s > LAG_S:
+                self._stood_still = (self._clock() - self.loop_lag_s, self._clock())
 
     def take_loop_lag(self) -> float:
         """The greatest delay of this loop's timer since the last call, in seconds."""

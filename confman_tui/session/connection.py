@@ -144,7 +144,7 @@ class Connection:
         watching = ObserverOptions(
             nodes,
             self.secret,
-            WatchPace(settings.poll_s, settings.poll_alert_s, settings.probe_s),
+            WatchPace(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
             probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MOST_PROBE_TIMEOUT_S),
             tls=options,
             registers=pace_of(settings),

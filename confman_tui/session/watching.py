@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
 from confman_tui.cluster.watched import Watched
-from confman_tui.core.errors import EXIT_THRESHOLD, ExitReason
+from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_THRESHOLD, ExitReason
 from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.thresholds.asked import for_watch
@@ -76,6 +76,9 @@ class WatchSession(Session):
         return in_order(self._broken())
 
     def _broken(self) -> Iterator[ExitReason]:
+        # a cluster that is gone holds no elections, and must not pass for that
+        if self.cluster.monitor.view.leader is None and (for_watch(self.settings) or not self.watched.ever_led):
+            yield ExitReason(EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe()}", "no leader")
         elections = self.cluster.incidents.elections
         for threshold in for_watch(self.settings):
             value = election_figure(threshold, elections)

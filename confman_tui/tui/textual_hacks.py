@@ -5,11 +5,12 @@ Written for Textual 8.2; `tests/tui/test_textual_hacks.py` fails where a newer o
 
 from __future__ import annotations
 
+import codecs
 import io
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import cached_property, lru_cache, wraps
+from functools import cached_property, lru_cache, partial, wraps
 from typing import Any, TextIO, cast
 
 from rich.console import COLOR_SYSTEMS, Console
@@ -347,6 +348,9 @@ class EnduringDriver(LinuxDriver):
     def run_input_thread(self) -> None:
         """Read keys until the end. A closed terminal is a normal end, not a defect."""
         linux_driver.XTermParser = PatientParser  # type: ignore[attr-defined]
+        # Textual insists on UTF-8: an umlaut typed in Latin-1, or an old terminal's mouse, would end the app.
+        decoder = partial(codecs.getincrementaldecoder(sys.stdin.encoding), "ignore")
+        vars(linux_driver)["getincrementaldecoder"] = lambda _: decoder
         try:
             super().run_input_thread()
         except OSError:

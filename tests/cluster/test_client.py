@@ -166,7 +166,7 @@ def problem(status: int, title: str) -> bytes:
         (http(401), WriteOutcome.REFUSED, KeyRefusedError),
         (http(403), WriteOutcome.REFUSED, KeyReadOnlyError),
         (http(500), WriteOutcome.UNKNOWN, RejectedError),
-        (http(503, "<html>busy</html>"), WriteOutcome.UNKNOWN, NotConfmanError),
+        (http(503, "<html>busy</html>"), WriteOutcome.UNKNOWN, NotReplicatedError),
         (http(404), WriteOutcome.UNKNOWN, NotConfmanError),
         (b"no http\r\n\r\n", WriteOutcome.UNKNOWN, NotConfmanError),
         (b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", WriteOutcome.UNKNOWN, UnreachableError),

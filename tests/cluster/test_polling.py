@@ -10,10 +10,12 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+import httpx
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from confman_tui.cluster.detection import find_system
 from confman_tui.cluster.polling import Poller, _NodePoller, parse_answer
 from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
 from confman_tui.core.clock import now
@@ -426,3 +428,38 @@ async def test_an_isolated_leader_shows_as_stale_and_the_next_one_leads(mortal: 
         assert (FactKind.LEADER_LOST, old) in facts
         assert (FactKind.LEADER_SERVING, new) in facts
         assert FactKind.NODE_DOWN not in [kind for kind, _ in facts]
+
+
+@pytest.mark.parametrize("status", [502, 503, 504])
+async def test_a_proxy_without_its_node_is_a_node_that_is_down_and_no_other_program(status):
+    async with answering(http(status, "<html>Bad Gateway</html>")) as server:
+        (poll,) = await poll_once([server.url], deadline_s=DEADLINE_S)
+        assert await find_system([server.url], None) is None
+    assert (poll.kind, poll.detail) == (PollKind.RESET, f"answers {status} with '<html>Bad Gateway</html>'")
+
+
+def polled(node, takes_s, clock_jumps_s=0.0):
+    """One poll on a loop whose time is a value; the answers take so long, one after the other."""
+    waits, jumped = iter(takes_s), [0.0]
+
+    async def send(request):
+        jumped[0] = clock_jumps_s
+        await asyncio.sleep(next(waits))
+        return httpx.Response(200, stream=httpx.ByteStream(json.dumps(READY).encode()))
+
+    async def poll():
+        poller = _NodePoller(node, lambda: asyncio.get_running_loop().time() + jumped[0], 0.39)
+        poller._transport = httpx.MockTransport(send)
+        return await poller.poll()
+
+    return run_stepped(poll())
+
+
+def test_a_distant_node_has_time_for_its_handshakes_and_they_are_no_latency():
+    poll = polled("https://far.example:6100", [0.6, 0.15])
+    assert (poll.kind, poll.answered - poll.sent, poll.requests) == (PollKind.ANSWER, pytest.approx(0.15), 2)
+    assert polled("https://far.example:6100", [0.6, 0.6]).kind is polled(NODE, [0.6]).kind is PollKind.TIMEOUT
+
+
+def test_a_deadline_that_passed_while_this_program_stood_still_says_nothing_of_the_node():
+    assert polled(NODE, [5.0, 0.001], clock_jumps_s=3.0).kind is PollKind.ANSWER

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.cluster.redirects import target_of
 from confman_tui.cluster.states import Fact, FactKind, NodeState, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from tests.support.timelines import NODES, A, B, C, answer, failure, rows_of
@@ -433,3 +434,16 @@ def test_members_that_are_named_by_id_are_understood_from_their_own_answers() ->
     assert states(machine) == [NodeState.FOLLOWER, NodeState.LEADER, NodeState.FOLLOWER]
     assert (machine.view(0).leader, machine.agreed_on) == (B, B)
     assert machine.names.others == {name: node for node, name in ids.items()}
+
+
+@pytest.mark.parametrize("host", ["127.0.0.1", "localhost"])
+def test_tunnels_whose_ports_are_crossed(host):
+    """Each node calls itself by the address at which the user reaches the next one."""
+    machine = ViewMachine(NODES)
+    for since, polls, leader, own, term in ((1, 16, A, B, 3), (10, 6, B, C, 4), (20, 6, A, B, 5)):
+        name = own.replace("127.0.0.1", host)
+        for step in range(polls):
+            roles = {node: "leader" if node == leader else "follower" for node in NODES}
+            feed(machine, *(answer(node, since + step / 4, role, name, term) for node, role in roles.items()))
+        assert (machine.view(0).leader, states(machine).count(NodeState.FOLLOWER)) == (leader, 2)
+        assert target_of(f"{name}/x", C, NODES, machine.names.others) == leader

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import signal
+import threading
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +15,7 @@ from confman_tui.results.account import Kind, account_of, outage_words
 from confman_tui.results.reports.building import report_of
 from confman_tui.results.reports.sources import data_of
 from confman_tui.results.store.run_store import RunStore
+from confman_tui.tui.kept_runs.course import course
 from tests.support.program import HEADLESS_DEMO, StartedProgram, run
 from tests.support.ready_cluster import ready_cluster
 from tests.support.waiting import wait_for
@@ -68,6 +70,11 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path: Path) -> 
         length = f"{outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
         assert f"no write for {length}; {fault.text}" in report
         assert f"no write for {length}; {fault.text}" in " ".join(done.stdout.split())
+    shown = course(RunStore(tmp_path / "results").find(held.id), data.result, threading.Event()).history
+    for outage in outages:
+        under_cursor = shown.moment(outage.start + 0.05, outage.end + 1).outage
+        assert outage_words(under_cursor) == outage_words(outage)
+        assert under_cursor.start == pytest.approx(outage.start, abs=0.001)
     # the events of the run say the same as its result
     again = data.account.outages(data.result.outcome.started, data.result.outcome.ended)
     assert [outage_words(one) for one in again] == [outage_words(one) for one in outages]

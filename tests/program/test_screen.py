@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import signal
 from collections.abc import Callable
 from pathlib import Path
@@ -124,6 +125,7 @@ def test_the_whole_screen_is_drawn_again_where_something_wrote_over_it(home: Pat
                 )
 
             drawn_after(lambda: screen.press("\x0c"))
+            drawn_after(lambda: os.write(screen.main, "äÿ\x0c".encode("latin-1")))
             for stop in (signal.SIGSTOP, signal.SIGTSTP):
                 screen.process.send_signal(stop)
                 wait_for(lambda: psutil.Process(screen.process.pid).status() == psutil.STATUS_STOPPED, "the stop")

@@ -2,8 +2,10 @@
 
 import asyncio
 import json
+import os
 import re
 import signal
+from pathlib import Path
 from urllib.request import urlopen
 
 import pytest
@@ -11,6 +13,7 @@ import pytest
 from confman_tui.session.event_reader import EventsReader
 from confman_tui.session.events import ElectionMeasured
 from tests.support.counting_cluster import CountingCluster
+from tests.support.odd_servers import free_port
 from tests.support.program import StartedProgram, run
 from tests.support.waiting import until
 
@@ -68,3 +71,21 @@ def test_a_threshold_about_writes_is_refused(run_here):
     done = run_here(["watch", "--threshold", "write.p(99)<50ms"])
     assert (done.returncode, done.stderr.count("\n")) == (2, 1)
     assert "can't be judged by watching" in done.stderr
+
+
+@pytest.mark.heavy
+def test_a_cluster_that_is_gone_does_not_pass_for_holding_no_elections(tmp_path):
+    arguments = ["watch", "--nodes", f"http://127.0.0.1:{free_port()}", "--json", "--for", "100ms"]
+    done = run([*arguments, "--threshold", "elections.count<1"], tmp_path)
+    assert (done.returncode, json.loads(done.stdout.splitlines()[-1])["verdict"]) == (3, "failed")
+    assert "connection refused" in done.stderr
+
+
+@pytest.mark.heavy
+@pytest.mark.skipif(not Path("/dev/full").exists(), reason="needs a device that is always full")
+async def test_lines_that_find_no_room_are_an_error(tmp_path):
+    async with CountingCluster() as cluster:
+        arguments = ["watch", "--nodes", ",".join(cluster.urls), "--json"]
+        program = StartedProgram(arguments, tmp_path, inherit=lambda: os.dup2(os.open("/dev/full", os.O_WRONLY), 1))
+        assert await asyncio.to_thread(program.wait_end) == 2
+    assert "standard output can't be written" in program.said()

@@ -80,3 +80,8 @@ def test_one_in_which_the_attempts_ceased_counts_as_far_as_it_was_seen():
     assert outages(*seen) == [(2.0, "no write for 6.00 ± 0.01 s")]
     assert outages(*seen, until=5) == [(2.0, "no write for 3.00 ± 0.01 s, until the end of the run")]
     assert outages(*seen, window(2, 12)) == [(2.0, "no write for 10.00 ± 0.02 s")], "a write hung all the time"
+
+
+def test_one_in_which_this_program_stood_still_is_not_the_clusters():
+    ((_, words),) = outages(WindowClosed(WriteWindow(START + 2, START + 5, 0.02, stood_still_s=2.6)))
+    assert words.endswith("this program stood still")

@@ -79,6 +79,7 @@ _TEXTS = {
     "request-timeout": "7s",
     "poll": "200ms",
     "poll-alert": "40ms",
+    "poll-timeout": "2s",
     "probe": "0",
     "no-metrics": "true",
     "tier": "xlarge",

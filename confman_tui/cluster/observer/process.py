@@ -88,6 +88,7 @@ class Watch:
             options.nodes,
             self._on_poll,
             poll_s=self._pace.polls_every(alert=True),
+            deadline_s=self._pace.poll_timeout_s,
             on_late=self._on_late,
             clock=self._clock,
             tls=tls,

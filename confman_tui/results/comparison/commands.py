@@ -41,7 +41,7 @@ def run_compare(settings: Settings) -> tuple[str, int]:
     for problem in store.problems:
         _say(problem)
     if settings.json:
-        text = json.dumps(comparisons_document(comparisons, problems), indent=2, ensure_ascii=False)
+        text = json.dumps(comparisons_document(comparisons, problems), indent=2)
     elif settings.markdown:
         text = comparison_markdown(comparisons, problems)
     else:

@@ -102,12 +102,21 @@ def _is_open_end(path: Path) -> bool:
         return False
 
 
+def _keep_rights(old: Path, new: Path) -> None:
+    """Those who could read a file can read its successor, and nobody else; as far as this user may arrange that."""
+    with contextlib.suppress(OSError):
+        found = old.stat()
+        new.chmod(found.st_mode & 0o777)
+        os.chown(new, found.st_uid if os.geteuid() == 0 else -1, found.st_gid)
+
+
 @contextmanager
 def replacing(path: Path) -> Iterator[TextIO]:
     """A text stream that replaces the file when the block ends without an error. Until then, the earlier file stays.
 
     A link stays, and what it leads to is replaced. Pipes, devices, and files that this program's output goes to are
-    written to as they are.
+    written to as they are; so are files that can't be replaced, because their folder is read-only or they are mounted
+    into a container.
 
     Raises:
         ResultsError: it can't be written.
@@ -119,11 +128,21 @@ def replacing(path: Path) -> Iterator[TextIO]:
             with path.open("a", encoding="utf-8", newline="") as stream:
                 yield stream
             return
+        if target.is_file() and not os.access(target.parent, os.W_OK):
+            with target.open("w", encoding="utf-8", newline="") as stream:
+                yield stream
+            return
         with partial.open("w", encoding="utf-8", newline="") as stream:
+            _keep_rights(target, partial)
             yield stream
             stream.flush()
             os.fsync(stream.fileno())
-        partial.replace(target)
+        try:
+            partial.replace(target)
+        except OSError as error:
+            if error.errno != errno.EBUSY:
+                raise
+            shutil.copyfile(partial, target)
     except OSError as error:
         raise ResultsError(f"{path} can't be written: {os_error_text(error)}") from error
     finally:

@@ -32,7 +32,7 @@ def list_runs(store: RunStore, settings: Settings) -> str:
         document: dict[str, Any] = {"runs": [msgspec.to_builtins(one) for one in runs]}
         if store.problems:
             document["problems"] = list(store.problems)
-        return json.dumps(document, indent=2, ensure_ascii=False)
+        return json.dumps(document, indent=2)
     if not runs:
         chosen = settings.scenario_names or settings.label is not None or settings.since is not None
         lines = [f"no runs in {store.output_dir} fit" if chosen else f"no runs are kept in {store.output_dir}"]
@@ -99,7 +99,7 @@ def shown_as_json(run: StoredRun) -> str:
         document["drill"] = run.document("drill.json")
     except ResultsError as error:
         document["problems"] = [str(error)]
-    return json.dumps(document, indent=2, ensure_ascii=False)
+    return json.dumps(document, indent=2)
 
 
 def kept_table(run: StoredRun) -> Table:

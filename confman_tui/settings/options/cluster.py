@@ -125,6 +125,9 @@ class ClusterOptions:
         _poll,
         "50ms",
     )
+    poll_timeout_s: float = _option(
+        "--poll-timeout TIME", WATCHES, "a node whose status takes longer counts as not answering", _poll, "390ms"
+    )
     probe_s: float | None = _option(
         "--probe auto|off|TIME",
         MAKES_LOAD,

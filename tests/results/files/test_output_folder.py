@@ -263,3 +263,25 @@ def test_every_file_of_a_scenario_without_the_key(tmp_path: Path) -> None:
     # a key of one letter is a part of many names
     save_result(result_samples.result(), replace(settings, api_key="x"), result_samples.CLUSTER)
     assert b'"max_us"' in (tmp_path / "small-write-10u_summary.json").read_bytes()
+
+
+@pytest.mark.parametrize("mode", [0o600, 0o664])
+def test_a_replaced_file_keeps_its_readers(tmp_path, mode):
+    path, owner = tmp_path / "report.html", os.geteuid() or 1234
+    path.touch()
+    path.chmod(mode)
+    os.chown(path, owner, -1)
+    _write(path, "new")
+    assert (path.read_text(), path.stat().st_mode & 0o777, path.stat().st_uid) == ("new", mode, owner)
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize("folder", ["rw", "ro"])
+def test_a_file_that_is_mounted_into_a_container_is_written(tmp_path, folder):
+    if subprocess.run("unshare -rm true", shell=True, capture_output=True).returncode:
+        pytest.skip("needs namespaces")
+    write = "from confman_tui.results.files.output_folder import *\nwith replacing(Path('in/f')) as f: f.write('new')"
+    mounts = f"mkdir in && touch in/f outside && mount -o bind,{folder} in in && mount --bind outside in/f"
+    inside = ["unshare", "-rm", "sh", "-c", f'{mounts} && "$@"', "sh"]
+    subprocess.run([*inside, sys.executable, "-c", write], cwd=tmp_path, check=True)
+    assert (tmp_path / "outside").read_text() == "new"
