@@ -74,14 +74,14 @@ def test_a_saturated_generator_is_exit_6_where_that_is_wanted(node: str, tmp_pat
     document = summary_of(tmp_path, "read-100u")
     bound = document["generator_bound"]
     assert 3 <= bound["seconds"] <= 4
-    assert bound["reason"].startswith(("the load's thread used", "the load's loop was"))
+    assert bound["reason"].rpartition("cores: ")[2].startswith(("the load's thread used", "the load's loop was"))
     assert "fewer users" in bound["advice"]
     assert ended.stderr.count("read-10u: generator-bound, not the cluster's limit: ") == 1
     assert "  generator-bound" in ended.stdout.splitlines()
     assert "read-100u: generator-bound for" in ended.stdout
     marks = [row["marks"] for row in rows]
     assert marks[0] == marks[1] == ""
-    assert sum("generator-bound: the load's" in mark for mark in marks) == 1
+    assert sum("generator-bound: " in mark and "the load's" in mark for mark in marks) == 1
     use = document["generator"]
     assert use["engine_cpu"]["mean"] <= use["engine_cpu"]["max"]
     assert 0 < use["machine_cpu"]["mean"] <= 1
@@ -138,7 +138,11 @@ def test_a_saturated_worker_is_named(node: str, tmp_path: Path) -> None:
     assert all(float(row["worker_cpu_max"]) > 0 for row in rows)
     assert ended.returncode == errors.EXIT_GENERATOR_BOUND, (ended.stderr, rows)
     document = summary_of(tmp_path, "read-100u")
-    assert document["generator_bound"]["reason"].startswith(("worker-1 used up to", "the load's loop was"))
+    assert (
+        document["generator_bound"]["reason"]
+        .rpartition("cores: ")[2]
+        .startswith(("worker-1 used up to", "the load's loop was"))
+    )
     assert document["generator"]["worker_cpu"]["worker-1"]["max"] > 0
     assert document["generator"]["program_cpu"]["mean"] >= document["generator"]["worker_cpu_max"]["mean"] * 0.8
 

@@ -232,10 +232,10 @@ def test_a_key_pressed_too_early_is_kept_and_s_forgets_it(tmp_path: Path) -> Non
             screen.press("3")
             screen.wait_shows("read-1u starts when the data is there")
             screen.press("4")
-            screen.wait_shows("read-10u starts when the data is there")
+            screen.wait_shows("2 scenarios start when the data is there")
             server.control(delay_s=0.0)
             assert screen.summary("read-10u")["requests"] > 0
-            assert not (tmp_path / "results" / "small-read-1u_summary.json").exists(), "the newest took its place"
+            assert screen.summary("read-1u")["requests"] > 0, "both waited for their turn"
             assert not (tmp_path / "results" / "small-write-1u_summary.json").exists()
             assert screen.leave() == EXIT_OK
         finally:

@@ -287,12 +287,16 @@ def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not
     with Server() as server:
         address = f"127.0.0.1:{free_port()}"
         other = {VARIABLE: "0f1e2d3c4b5a69788796a5b4c3d2e1f0"}
-        stranger = StartedProgram(["worker", "--master", address, "--wait", "3s"], place(tmp_path, "stranger"), **other)
         arguments = [*served(server), "--workers", "1", "--expect-workers", "1", "--duration", "2s", "--json"]
         master = StartedProgram([*arguments, "--master-bind", address], place(tmp_path, "master"), **GIVEN)
         strict = ["worker", "--master", address, "--nodes", "http://127.0.0.1:1"]
-        programs = [master, stranger]
+        programs = [master]
         try:
+            master.wait_said("workers join:")
+            stranger = StartedProgram(
+                ["worker", "--master", address, "--wait", "3s"], place(tmp_path, "stranger"), **other
+            )
+            programs.append(stranger)
             master.wait_said("a connection to")
             programs.append(StartedProgram(strict, place(tmp_path, "strict"), **GIVEN))
             assert programs[2].wait_end() == 2, programs[2].said()

@@ -59,7 +59,7 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size: tup
         assert "no request yet" not in text
         assert text.count("█") > 20, "the area of its requests"
         assert "✓ write-10u passed" in text
-        assert "0 lost" in text
+        assert ("0 of 3,088 acknowledged writes lost" if size[0] >= 200 else "0 lost") in text
         assert "1.62 s without writes" in text or size == (60, 20)
         assert "p99 120" in text
         axis = board.app.window.axis(board.clock.now)

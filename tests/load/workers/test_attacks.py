@@ -346,7 +346,9 @@ def fuzz(port: Port, server: Server, drawn: list[Mutation]) -> None:
     with port.joined(len(drawn)) as fakes:
         port.engine.set_targets(server.url, (server.url,))
         server.control(clear=True)
-        the_plan = replace(plan(users=len(drawn) + 1, seconds=0.5, wait_s=(0.001, 0.002)), workers=len(drawn) + 1)
+        the_plan = replace(
+            plan(users=len(drawn) + 1, seconds=DEADLINE_S, wait_s=(0.001, 0.002)), workers=len(drawn) + 1
+        )
         book = Book()
         memory = psutil.Process().memory_info().rss
         future = port.engine.run(the_plan, on_sample=lambda sample: None, observer=book)
@@ -354,6 +356,9 @@ def fuzz(port: Port, server: Server, drawn: list[Mutation]) -> None:
         for fake, mutation in zip(fakes, drawn, strict=True):
             data = mutated(mutation, fake, server.url)
             fake.send(data, data)
+        so_far = server.control()["put"]
+        wait_until(lambda: server.control()["put"] >= so_far + 100)
+        port.engine.stop_run()
         outcome = future.result(DEADLINE_S)
         assert psutil.Process().memory_info().rss - memory < 64 * MB
         # the local worker's are all there; a fake's second, where it is a possible one, holds five at most

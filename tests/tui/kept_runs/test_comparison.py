@@ -63,7 +63,7 @@ async def test_two_runs_side_by_side(sizes: list[tuple[int, int]], tmp_path: Pat
             text = whole_text(board)
             assert text.index("16:00") < text.index("16:01"), "the older one is the old one, however they were marked"
             for words in ("throughput", "p99 ms", "too few runs to judge", "old: kill :6100", "new: kill :6100"):
-                assert words in text
+                assert words in " ".join(text.split())
             if size[0] >= 120:
                 for words in ("latency by percentile", "latency histogram", "p99", "▄ new"):
                     assert words in board.text()

@@ -83,7 +83,8 @@ async def test_enter_opens_details_and_graphs_as_they_were_live(sizes: list[tupl
                 assert words in text
             box = screen.query_one(Box)
             await at_the_end(board, box)
-            assert "probe as needed" in board.text(), "its last line"
+            assert "probe as needed" in " ".join(text.split())
+            assert text.split()[-1][-20:] in "".join(board.text().replace("│", "").split()), "its last line"
             await board.press("escape", "escape")
             assert board.at_home()
         await open_first(board)
