@@ -310,7 +310,7 @@ def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not
         for program in programs:
             assert "Traceback" not in program.said()
             program.assert_nothing_left()
-        assert master.said().count("somebody without the workers' token") == 1
+        assert master.said().count("without the workers' token was refused") == 1
         (row,) = json.loads(master.output.read_text())["scenarios"]
         assert f"its --nodes do not name {server.url}" in row["invalid"]
         assert row["requests"] == written(server) > 0, "the other worker's"
