@@ -48,6 +48,8 @@ _LEADER: Final = Request("GET", "/v1/status/leader")
 _SERVERS: Final = Request("GET", "/v1/operator/raft/configuration?stale")
 _REMEMBERED_POLLS: Final = 40
 """After so many polls without a change, term and vote are asked for again."""
+_EARLY_POLLS: Final = (1, 3, 7, 15)
+"""And after these: a server that returned learns only from its leader's log that it has lost its vote."""
 
 _OF_STATUS: Final = {
     200: Outcome(Meaning.DONE, False),
@@ -231,8 +233,8 @@ class _Roles:
     """Follows a server's role: who leads by ``/v1/status/leader``, whether it has a vote by ``/v1/operator/raft``.
 
     Neither tells the term or which server answers. For those the agent's description of itself is needed, of 8 KB:
-    it is read only after a change, and until the server is ready again. It also stands in for the list of servers where
-    the token may not read that.
+    it is read now and then, after a change, and until the server is ready again. It also stands in for the list of
+    servers where the token may not read that.
     """
 
     def __init__(self, consul: Consul) -> None:
@@ -240,6 +242,7 @@ class _Roles:
         self.status_request = consul.status_request
         self._known: Status | None = None
         self._polls = 0
+        """Since the last change."""
         self._may_list = True
 
     def status(self, code: int, body: bytes) -> Status | None:
@@ -248,6 +251,7 @@ class _Roles:
         if known is not None and asked is _LEADER:
             self._polls += 1
             if code != 200 or body.strip() != json.dumps(known.leader).encode():
+                self._polls = 0
                 return None
         elif known is not None and asked is _SERVERS:
             try:
@@ -257,12 +261,12 @@ class _Roles:
                 self._may_list = False
         else:
             known = self._known = self._consul.status(code, body)
-            self._polls = 0
             # without a leader, a server that has just started holds that request for 7 s
             if known.leader is not None and self._may_list:
                 self.status_request = _SERVERS
                 return None
-        if known.ready and self._polls < _REMEMBERED_POLLS:
+        due = asked is _LEADER and (self._polls in _EARLY_POLLS or self._polls % _REMEMBERED_POLLS == 0)
+        if known.ready and not due:
             self.status_request = _LEADER
         return known
 

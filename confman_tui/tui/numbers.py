@@ -48,14 +48,6 @@ def per_cent(fraction: float) -> str:
     return f"{fraction * 100:.0f} %"
 
 
-def share(part: int, whole: int) -> str:
-    """Per cent of a whole: ``0 %``, ``0.3 %``, ``12 %``."""
-    if whole <= 0 or part == 0:
-        return "0 %"
-    per_cent = 100 * part / whole
-    return f"{per_cent:.1f} %" if per_cent < 10 else f"{per_cent:.0f} %"
-
-
 def bar(fraction: float, width: int) -> str:
     """A bar of heavy and light strokes, with half steps: readable without colour."""
     halves = round(max(0.0, min(1.0, fraction)) * width * 2)

@@ -135,7 +135,9 @@ def test_a_calm_server_is_only_asked_who_leads_and_a_change_shows_in_the_same_po
     reader, answers = CONSUL.status_reader(), healthy()
     first, asked = poll(reader, answers)
     assert (first.ready, first.leader, asked) == (True, "127.0.0.1:8313", [SELF, SERVERS])
-    assert [poll(reader, answers) for _ in range(41)] == [(first, [LEADER])] * 40 + [(first, [SELF, SERVERS])]
+    calm = [poll(reader, answers) for _ in range(86)]
+    assert {status for status, _ in calm} == {first}
+    assert [number for number, (_, asked) in enumerate(calm) if asked != [LEADER]] == [1, 4, 9, 18, 44, 85]
     answers |= {LEADER: (200, b'""'), SELF: (200, body_of(recorded("role, leader, term during the election")))}
     electing, asked = poll(reader, answers)
     assert (electing.leader, asked) == (None, [LEADER, SELF])

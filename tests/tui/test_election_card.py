@@ -144,7 +144,7 @@ def test_an_election_has_one_card_from_its_first_step_to_its_recovery() -> None:
     assert state.election_now is None
     apply(state, ElectionMeasured(done), T + 53)
     cards = [line for line in state.log.newest_first(None) if line.election]
-    assert [card.election for card in cards] == [done]
+    assert [card.election for card in cards] == state.elections == [done]
     assert "90 % 2.40 s" in cards[0].text
 
 

@@ -50,17 +50,6 @@ async def test_the_log_shows_the_newest_again_when_it_loses_the_focus(tmp_path: 
         assert not pane.has_focus
 
 
-async def test_a_long_event_can_be_read_whole(tmp_path: Path) -> None:
-    words = [f"word{number:02d}" for number in range(28)]
-    async with open_screen(tmp_path) as board:
-        await board.emit(NoticeGiven(Level.INFO, " ".join(words), T + 4))
-        assert "word27" not in board.text()
-        board.app.dashboard.log_pane.focus()
-        await board.pilot.pause()
-        text = board.text()
-        assert all(word in text for word in words)
-
-
 @pytest.mark.heavy
 async def test_an_event_longer_than_the_pane_is_read_on_before_the_next_one(tmp_path: Path) -> None:
     words = [f"word{number:03d}" for number in range(110)]

@@ -8,8 +8,6 @@ from pathlib import Path
 import pytest
 from textual.widgets import Input, Static
 
-from confman_tui.results.graphs.of_series import value_label
-from confman_tui.results.model import SeriesKind
 from confman_tui.session.events import (
     ConfirmationNeeded,
     Phase,
@@ -249,18 +247,3 @@ async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path:
         assert "50.0  88.0" in text
         assert "5 runs  median  95 % confidence" in text
         assert "100.0     96.1 … 103.9" in text
-
-
-@pytest.mark.parametrize(
-    ("kind", "value", "label"),
-    [
-        (SeriesKind.USERS, 50, "50"),
-        (SeriesKind.USERS, 1500, "1.5k"),
-        (SeriesKind.PAYLOAD, 10, "10B"),
-        (SeriesKind.PAYLOAD, 102_400, "100KB"),
-        (SeriesKind.PAYLOAD, 1_048_576, "1MB"),
-        (SeriesKind.ENTRIES, 10_000, "10k"),
-    ],
-)
-def test_labels_of_the_axis(kind: SeriesKind, value: int, label: str) -> None:
-    assert value_label(kind, value) == label

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.cluster.elections import Fault, FaultKind, WriteWindow
+from confman_tui.cluster.elections import FaultKind, WriteWindow
 from confman_tui.cluster.states import NodeState
 from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import EXIT_LOST, EXIT_NO_CLUSTER, EXIT_OK, EXIT_UNJUDGED
 from confman_tui.session.events import (
     ClusterChanged,
     DrillEnded,
-    ElectionMeasured,
     LeftoversFound,
     Level,
     NoticeGiven,
@@ -63,16 +62,6 @@ def test_each_change_stands_once_in_the_log() -> None:
     assert ":6200 leads, term 7" in texts
     assert "writes again after 1.62 s without (10 were due meanwhile)" in texts
     assert any(text.startswith("election after kill :6100 → :6200, term 7: 1.62 s without writes") for text in texts)
-
-
-def test_an_election_measured_again_takes_the_place_of_its_card() -> None:
-    state = played()
-    before = len(state.log.lines)
-    fault = Fault(FaultKind.KILL, screen_story.NODES[0], T + 50.3)
-    apply(state, ElectionMeasured(screen_story.election(fault, T)), T + 60)
-    assert len(state.log.lines) == before
-    assert next(line.text for line in state.log.lines if line.election is not None).endswith("90 % 2.40 s")
-    assert len(state.elections) == 1
 
 
 def test_gauges_are_no_news_but_a_change_of_state_is() -> None:

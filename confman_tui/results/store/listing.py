@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import msgspec
@@ -12,7 +12,7 @@ import msgspec
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.series_files import series_document
-from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, sensible, wrapped
+from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds, wrapped
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_under_way
 from confman_tui.results.tables.drill_table import drill_table
@@ -22,7 +22,15 @@ from confman_tui.results.tables.series_table import series_table
 from confman_tui.results.watch_words import pace_words
 from confman_tui.settings import Settings
 
-_HEADING = ("run", "label", "req/s", "p99 ms", "failed", "elections", "no writes s", "lost")
+FIGURES: dict[str, tuple[str, Callable[[Any], str]]] = {
+    "req/s": ("rps", rate),
+    "p99 ms": ("p99_us", milliseconds),
+    "failed": ("failed", count),
+    "elections": ("elections", count),
+    "no writes": ("longest_without_writes_s", seconds),
+    "lost": ("lost", count),
+}
+"""The columns of figures in every list of runs, by title: the field of `Figures`, and how it is written."""
 
 
 def list_runs(store: RunStore, settings: Settings) -> str:
@@ -43,24 +51,15 @@ def list_runs(store: RunStore, settings: Settings) -> str:
 
 def _listed(runs: Sequence[Manifest]) -> list[str]:
     """Ids are never cut, since they are meant to be copied."""
-    lines = Table("", _HEADING, list(map(_row, runs)), texts=2).lines(sys.maxsize)
+    lines = Table("", ("run", "label", *FIGURES), list(map(_row, runs)), texts=2).lines(sys.maxsize)
     return [
         f"{line}  {one_line(state, 60)}" for line, state in zip(lines, ("verdict", *map(state_of, runs)), strict=True)
     ]
 
 
 def _row(run: Manifest) -> tuple[str, ...]:
-    figures = run.figures
-    return (
-        one_line(run.id, 200),
-        one_line(run.label, 20),
-        rate(figures.rps),
-        milliseconds(figures.p99_us),
-        count(figures.failed),
-        count(figures.elections),
-        sensible(figures.longest_without_writes_s),
-        count(figures.lost),
-    )
+    figures = (written(getattr(run.figures, field)) for field, written in FIGURES.values())
+    return one_line(run.id, 200), one_line(run.label, 20), *figures
 
 
 def state_of(run: Manifest) -> str:

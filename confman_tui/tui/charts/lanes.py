@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
 from confman_tui.cluster.watch_mode import PROBE_IDLE_S
+from confman_tui.results.formatting import short_seconds
 from confman_tui.results.model import Outage
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.grid import Grid, stretches
@@ -188,7 +189,7 @@ def _window_text(grid: Grid, outage: Outage) -> tuple[str, int]:
     """A label with a window's length, in the longest form that fits, and where it starts. Empty when there is no room:
     a label must not cover writes that succeeded."""
     (first, after), seconds = _window_cells(grid, outage), outage.seconds
-    length = f"{seconds:.2f} s" if seconds < 10 else f"{seconds:.1f} s"
+    length = short_seconds(seconds)
     for text in (f" no write for {length} ", f" no write {length} ", length, f"{seconds:.1f}s"):
         if len(text) <= after - first:
             return text, first + (after - first - len(text)) // 2

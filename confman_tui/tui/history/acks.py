@@ -24,8 +24,6 @@ class AckStore:
         self._slots: dict[int, array[int]] = {}
         self._seconds: dict[int, int] = {}
         self._tens: dict[int, int] = {}
-        self.last: float | None = None
-        """Start of the last slot that holds an acknowledgement."""
 
     def add(self, start: float, count: int) -> None:
         """Count acknowledgements in the slot that starts then."""
@@ -37,8 +35,6 @@ class AckStore:
             if len(self._slots) > self.FINE:
                 self._age()
         slots[index] += count
-        if count and (self.last is None or start > self.last):
-            self.last = start
 
     def _age(self) -> None:
         for second in sorted(self._slots)[:60]:
@@ -54,7 +50,7 @@ class AckStore:
         """An independent copy, for a held view."""
         kept = AckStore()
         kept._slots = {second: slots[:] for second, slots in self._slots.items()}
-        kept._seconds, kept._tens, kept.last = dict(self._seconds), dict(self._tens), self.last
+        kept._seconds, kept._tens = dict(self._seconds), dict(self._tens)
         return kept
 
     def total(self) -> int:

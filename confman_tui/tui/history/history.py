@@ -141,11 +141,6 @@ class History:
             return []
         return [(float(at), worst) for at, worst in health.done if worst is not None and start <= at < end]
 
-    @property
-    def last_ack(self) -> float | None:
-        """Start of the last 50 ms slot in which a write was acknowledged."""
-        return self._acks.last
-
     def samples(self, start: float, end: float, seconds: float = 1.0) -> list[SecondsBucket]:
         """The samples within this period, merged into buckets of at least ``seconds`` seconds."""
         found = self._samples.between(start, end)

@@ -34,8 +34,6 @@ class SecondsBucket:
     """Sum over its seconds."""
     ok_max: int
     """Of its best second."""
-    ok_min: int
-    """Of its worst second."""
     failed: tuple[int, ...]
     """Sums by cause, in the order of `CAUSES`."""
     failed_max: int
@@ -66,14 +64,12 @@ class SecondsBucket:
         ok = sample.ok
         lasted = sample.end - sample.start
         seconds = lasted if lasted >= LONG_S else 1.0
-        each = round(ok / seconds)
         return cls(
             sample.start,
             sample.end,
             seconds,
             ok,
-            each,
-            each,
+            round(ok / seconds),
             failed,
             round(sum(failed) / seconds),
             sample.p50_us,
@@ -92,7 +88,6 @@ class SecondsBucket:
             self.seconds + later.seconds,
             self.ok + later.ok,
             max(self.ok_max, later.ok_max),
-            min(self.ok_min, later.ok_min),
             tuple(map(sum, zip(self.failed, later.failed, strict=True))),
             max(self.failed_max, later.failed_max),
             _greater(self.p50_us, later.p50_us),

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
 
+from confman_tui.results.store.listing import FIGURES
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit
@@ -135,24 +136,17 @@ def _name(row: RunRow, width: int) -> str:
     return fit(indent + clean(row.manifest.scenario or row.manifest.kind, 60), width)
 
 
-def _known(text: Callable[[Manifest], str]) -> Callable[[RunRow, int], str]:
-    return lambda row, _: text(row.manifest) if row.manifest is not None else ""
+def _figure(title: str, width: int, rank: int) -> Column:
+    field, written = FIGURES[title]
 
-
-def _figure(value: Callable[[Manifest], float | None]) -> Callable[[RunRow], float]:
     def order(row: RunRow) -> float:
-        known = value(row.manifest) if row.manifest is not None else None
+        known = getattr(row.manifest.figures, field) if row.manifest is not None else None
         return _NEVER if known is None else float(known)
 
-    return order
+    def text(row: RunRow, _: int) -> str:
+        return written(getattr(row.manifest.figures, field)) if row.manifest is not None else ""
 
-
-def _count(number: int | None) -> str:
-    return numbers.NOTHING if number is None else numbers.count(number)
-
-
-def _seconds(value: float | None) -> str:
-    return numbers.NOTHING if value is None else numbers.short_seconds(value)
+    return Column(title, width, rank, text, order)
 
 
 MARK_WIDTH = 3
@@ -161,28 +155,10 @@ COLUMNS: tuple[Column, ...] = (
     Column("when", 19, 0, _when, lambda row: row.started, left=True),
     Column("label", 18, 8, _label, lambda row: _label(row, 200).casefold(), left=True, up=True),
     Column("scenario", 18, 1, _name, lambda row: _name(row, 80), left=True, up=True),
-    Column(
-        "req/s", 7, 1,
-        _known(lambda run: numbers.NOTHING if run.figures.rps is None else numbers.rate(run.figures.rps)),
-        _figure(lambda run: run.figures.rps),
-    ),
-    Column(
-        "p99 ms", 7, 2,
-        _known(lambda run: numbers.milliseconds(run.figures.p99_us)), _figure(lambda run: run.figures.p99_us),
-    ),
-    Column("failed", 7, 4, _known(lambda run: _count(run.figures.failed)), _figure(lambda run: run.figures.failed)),
-    Column(
-        "elections", 9, 7,
-        _known(lambda run: _count(run.figures.elections)), _figure(lambda run: run.figures.elections),
-    ),
-    Column(
-        "no writes", 9, 6,
-        _known(lambda run: _seconds(run.figures.longest_without_writes_s)),
-        _figure(lambda run: run.figures.longest_without_writes_s),
-    ),
-    Column("lost", 5, 3, _known(lambda run: _count(run.figures.lost)), _figure(lambda run: run.figures.lost)),
+    *(_figure("req/s", 7, 1), _figure("p99 ms", 7, 2), _figure("failed", 7, 4)),
+    *(_figure("elections", 9, 7), _figure("no writes", 9, 6), _figure("lost", 5, 3)),
     Column("verdict", 22, 5, lambda row, width: fit(row.verdict, width), lambda row: row.verdict, left=True, up=True),
-)  # fmt: skip
+)
 BY_TITLE = {column.title: column for column in COLUMNS}
 _NARROW = {"when": 11, "label": 10, "scenario": 15, "verdict": 12}
 """Least width of a column; below that, columns are left out."""

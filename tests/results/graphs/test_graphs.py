@@ -87,7 +87,14 @@ def test_ticks_are_round_and_within_their_axis(highest: float, most: int) -> Non
 
 @pytest.mark.parametrize(
     ("kind", "value", "label"),
-    [(SeriesKind.USERS, 50, "50"), (SeriesKind.ENTRIES, 1500, "1.5k"), (SeriesKind.PAYLOAD, 102_400, "100KB")],
+    [
+        (SeriesKind.USERS, 50, "50"),
+        (SeriesKind.USERS, 1500, "1.5k"),
+        (SeriesKind.PAYLOAD, 10, "10B"),
+        (SeriesKind.PAYLOAD, 102_400, "100KB"),
+        (SeriesKind.PAYLOAD, 1_048_576, "1MB"),
+        (SeriesKind.ENTRIES, 10_000, "10k"),
+    ],
 )
 def test_values_on_an_axis(kind: SeriesKind, value: int, label: str) -> None:
     assert value_label(kind, value) == label

@@ -544,13 +544,6 @@ def test_a_second_without_success_has_no_latency_and_no_ramp() -> None:
     ]
 
 
-def test_seconds_that_do_not_exist_are_not_drawn() -> None:
-    """Nobody measured anything in [2, 3), between two runs of one scenario say."""
-    area, p99 = lines_of([second(0), second(1), second(3), second(4)])
-    assert [(run[0][0], run[0][-1]) for run in area] == [(0.0, 2.0), (3.0, 5.0)]
-    assert [run[0] for run in p99] == [[0.5, 1.5], [3.5, 4.5]]
-
-
 def test_a_stall_of_the_load_is_one_level_stretch_at_its_true_rate() -> None:
     """A load that stood still gives one long sample: 40 requests in four seconds are 10 a second, and no peak."""
     area, p99 = lines_of([second(0), second(1), second(2, ok=40, lasted=4.0), second(6)])

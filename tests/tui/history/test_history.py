@@ -32,9 +32,7 @@ buckets = st.builds(
 
 def chain(parts: list[tuple[int, tuple[int, ...], int | None, str]]) -> list[SecondsBucket]:
     return [
-        SecondsBucket(
-            T0 + i, T0 + i + 1, 1, ok, ok, ok, failed, sum(failed), latency, latency, latency, latency, scenario
-        )
+        SecondsBucket(T0 + i, T0 + i + 1, 1, ok, ok, failed, sum(failed), latency, latency, latency, latency, scenario)
         for i, (ok, failed, latency, scenario) in enumerate(parts)
     ]
 
@@ -55,7 +53,6 @@ def test_merging_keeps_sums_and_peaks(
     for index in range(len(CAUSES)):
         assert sum(b.failed[index] for b in merged) == sum(b.failed[index] for b in one_by_one)
     assert max(b.ok_max for b in merged) == max(b.ok for b in one_by_one)
-    assert min(b.ok_min for b in merged) == min(b.ok for b in one_by_one)
     assert max(b.failed_max for b in merged) == max(sum(b.failed) for b in one_by_one)
     assert peak(merged) == peak(one_by_one)
     assert all(bucket.end - bucket.start <= seconds for bucket in merged)
@@ -191,7 +188,6 @@ def test_an_open_window_grows_until_it_is_closed() -> None:
     history.apply(events.WindowClosed(WriteWindow(T0 + 0.05, T0 + 2.1, 0.05)))
     (window,) = history.account.interruptions(T0, T0 + 60, T0 + 3)
     assert window == pytest.approx((T0 + 0.05, T0 + 2.1, 2.05))
-    assert history.last_ack == T0 + 2.05
 
 
 def test_a_moment_has_its_figures() -> None:
