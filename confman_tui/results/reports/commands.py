@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import os
+import sys
+from io import TextIOWrapper
 from pathlib import Path
 
 from confman_tui.core.errors import EXIT_OK, UsageError
@@ -45,6 +47,8 @@ def run_report(settings: Settings) -> tuple[str, int]:
     said = [text.rstrip("\n")]
     if settings.output != STDOUT and (settings.output is not None or format == HTML):
         said = [f"report: {save(text, store, runs, format, settings.output)}"]
+    elif isinstance(sys.stdout, TextIOWrapper) and not sys.stdout.isatty():
+        sys.stdout.reconfigure(encoding="utf-8", errors=sys.stdout.errors)  # as the document says of itself
     if format == MARKDOWN and append_summary(text, os.environ) and settings.output is not None:
         said.append(f"report: appended to {STEP_SUMMARY}")
     return "\n".join(said), EXIT_OK
