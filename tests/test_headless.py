@@ -1,7 +1,5 @@
 """The front end without a screen: how a log and a terminal show progress, and what stands before an event's line."""
 
-from __future__ import annotations
-
 import io
 
 from confman_tui.cluster.elections import Fault, FaultKind
@@ -21,15 +19,15 @@ from confman_tui.session.events import (
 
 
 class Stream(io.StringIO):
-    def __init__(self, terminal: bool) -> None:
+    def __init__(self, terminal):
         super().__init__()
         self._terminal = terminal
 
-    def isatty(self) -> bool:
+    def isatty(self):
         return self._terminal
 
 
-async def test_a_log_gets_lines_and_a_terminal_a_bar_on_a_line_of_its_own() -> None:
+async def test_a_log_gets_lines_and_a_terminal_a_bar_on_a_line_of_its_own():
     made = ProgressMade(Phase.SEEDING, 50, 100, 25.0, 2.0)
     log, terminal = Stream(False), Stream(True)
     for stream in (log, terminal):
@@ -43,7 +41,7 @@ async def test_a_log_gets_lines_and_a_terminal_a_bar_on_a_line_of_its_own() -> N
     assert terminal.getvalue() == f"{bar}\r\x1b[Ka line\n{bar}\n"
 
 
-def test_lines_about_events_have_a_word_for_their_topic_and_whole_addresses() -> None:
+def test_lines_about_events_have_a_word_for_their_topic_and_whole_addresses():
     stream = Stream(False)
     printer = Printer(stream)
     node = "http://127.0.0.1:6100"

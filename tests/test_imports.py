@@ -1,13 +1,10 @@
 """What an import brings in at run time, and what tests import; which module of the package may import which is
 import-linter's (``pyproject.toml``)."""
 
-from __future__ import annotations
-
 import ast
 import re
 import subprocess
 import sys
-from collections.abc import Iterator
 from pathlib import Path
 
 from confman_tui.systems import SYSTEMS
@@ -21,7 +18,7 @@ BESIDE_THE_PACKAGE = {"etcd", "program", "real"}
 IN_A_TEXT = re.compile(r"\b(?:from|import) (tests\.[\w.]+)")
 
 
-def test_a_headless_run_loads_no_screen() -> None:
+def test_a_headless_run_loads_no_screen():
     """Importing the session must not bring the screen's packages in: CI machines may lack a terminal. Nor those of
     httpx's own command line, which take as long as httpx."""
     heavy = ("textual", "plotext", "rich", "pygments")
@@ -30,7 +27,7 @@ def test_a_headless_run_loads_no_screen() -> None:
     assert out.stdout.strip() == "[]"
 
 
-def imported(path: Path) -> Iterator[str]:
+def imported(path):
     """The modules that this file names in its imports, those inside functions and in the texts of programs too."""
     for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
         if isinstance(node, ast.Import):
@@ -42,7 +39,7 @@ def imported(path: Path) -> Iterator[str]:
             yield from (found[1] for found in IN_A_TEXT.finditer(node.value))
 
 
-def test_no_test_imports_another() -> None:
+def test_no_test_imports_another():
     """What tests share stands in tests/support, which itself needs none of them."""
     wrong = []
     for path in TESTS.rglob("*.py"):
@@ -54,13 +51,13 @@ def test_no_test_imports_another() -> None:
     assert wrong == []
 
 
-def test_tests_mirror_the_package() -> None:
+def test_tests_mirror_the_package():
     folders = {path.parent.relative_to(TESTS) for path in TESTS.rglob("test_*.py")}
     assert len(folders) > 10
     assert {str(one) for one in folders if one.parts[:1] and not (PACKAGE / one).is_dir()} == BESIDE_THE_PACKAGE
 
 
-def test_no_file_name_stands_in_three_rooms() -> None:
+def test_no_file_name_stands_in_three_rooms():
     """A name that many share, such as ``series.py``, does not say where to look."""
     rooms: dict[str, set[str]] = {}
     for path in PACKAGE.rglob("*.py"):
@@ -69,7 +66,7 @@ def test_no_file_name_stands_in_three_rooms() -> None:
     assert {name: found for name, found in rooms.items() if len(found) > 2} == {}
 
 
-def test_what_belongs_to_a_system_stands_in_its_module() -> None:
+def test_what_belongs_to_a_system_stands_in_its_module():
     """Paths, headers, error texts and metrics of a system. (The demo cluster is one.)"""
     own = {"No leader available", "Replication failed"}
     for system in SYSTEMS.values():

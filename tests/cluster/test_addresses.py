@@ -1,7 +1,5 @@
 """Node addresses: what is taken, what is refused, and in which words."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -37,7 +35,7 @@ A, B, C = (f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
         ("http://[FE80::A]:7", "http://[fe80::a]:7"),
     ],
 )
-def test_an_address_is_normalised(text: str, node: str) -> None:
+def test_an_address_is_normalised(text, node):
     assert parse_node(text) == node
     assert parse_node(node) == node
 
@@ -75,7 +73,7 @@ def test_an_address_is_normalised(text: str, node: str) -> None:
         ("http://[red]bold:6100", "malformed"),
     ],
 )
-def test_a_malformed_address_is_refused_in_one_sentence(text: str, why: str) -> None:
+def test_a_malformed_address_is_refused_in_one_sentence(text, why):
     with pytest.raises(UsageError) as caught:
         parse_node(text)
     message = str(caught.value)
@@ -85,7 +83,7 @@ def test_a_malformed_address_is_refused_in_one_sentence(text: str, why: str) -> 
 
 
 @given(st.text(max_size=60) | st.text(max_size=40).map("http://".__add__))
-def test_any_text_is_an_address_or_a_usage_error(text: str) -> None:
+def test_any_text_is_an_address_or_a_usage_error(text):
     try:
         node = parse_node(text)
     except UsageError as error:
@@ -100,7 +98,7 @@ def test_any_text_is_an_address_or_a_usage_error(text: str) -> None:
 
 
 @given(st.text(max_size=80))
-def test_a_nodes_own_text_never_raises(text: str) -> None:
+def test_a_nodes_own_text_never_raises(text):
     found = normalise(text)
     assert found is None or parse_node(found) == found
 
@@ -112,7 +110,7 @@ def test_a_nodes_own_text_never_raises(text: str) -> None:
         max_size=12,
     )
 )
-def test_a_list_gives_one_to_nine_different_nodes_or_an_error(urls: list[str]) -> None:
+def test_a_list_gives_one_to_nine_different_nodes_or_an_error(urls):
     text = ", ".join(url + "/" for url in urls)
     if len(urls) > 9 or len(set(urls)) < len(urls):
         with pytest.raises(UsageError):
@@ -133,19 +131,19 @@ def test_a_list_gives_one_to_nine_different_nodes_or_an_error(urls: list[str]) -
         (",".join(f"http://h:{port}" for port in range(1, 11)), "10 addresses"),
     ],
 )
-def test_a_wrong_list_is_refused(text: str, why: str) -> None:
+def test_a_wrong_list_is_refused(text, why):
     with pytest.raises(UsageError, match=why):
         parse_nodes(text)
 
 
-def test_the_default_nodes_are_the_three_ports_of_the_entrys_host() -> None:
+def test_the_default_nodes_are_the_three_ports_of_the_entrys_host():
     assert default_nodes("http://127.0.0.1:6200/") == (A, B, C)
     assert default_nodes("http://[::1]:6300")[0] == "http://[::1]:6100"
     with pytest.raises(UsageError, match="--nodes"):
         default_nodes("http://127.0.0.1:7000")
 
 
-def test_a_host_that_does_not_resolve_is_reported() -> None:
+def test_a_host_that_does_not_resolve_is_reported():
     check_resolves(A)
     check_resolves("http://localhost:6100")
     # RFC 6761 reserves .invalid: no resolver knows a name under it.
@@ -153,7 +151,7 @@ def test_a_host_that_does_not_resolve_is_reported() -> None:
         check_resolves("http://nowhere.invalid:6100")
 
 
-def test_loopback_is_recognized_by_the_text() -> None:
+def test_loopback_is_recognized_by_the_text():
     assert [is_loopback(node) for node in (A, "http://[::1]:1", "http://localhost:1", "http://10.0.0.1:1")] == [
         True,
         True,
@@ -162,14 +160,14 @@ def test_loopback_is_recognized_by_the_text() -> None:
     ]
 
 
-def test_short_names_are_distinct() -> None:
+def test_short_names_are_distinct():
     assert short_names((A, B)) == {A: ":6100", B: ":6200"}
     assert short_names(("http://a:1", "http://b:1")) == {"http://a:1": "a:1", "http://b:1": "b:1"}
     # ports that differ do not make up for hosts that do: a bare port would not say where a node runs
     assert short_names(("http://a:1", "http://[::1]:2")) == {"http://a:1": "a:1", "http://[::1]:2": "[::1]:2"}
 
 
-def test_another_name_of_a_node_is_understood_only_where_it_is_certain() -> None:
+def test_another_name_of_a_node_is_understood_only_where_it_is_certain():
     names = NodeNames((A, B))
     assert names.match(A) == A
     assert names.match("http://localhost:6200") == B
@@ -181,7 +179,7 @@ def test_another_name_of_a_node_is_understood_only_where_it_is_certain() -> None
     assert same_port.match("http://c:1") is None
 
 
-def test_a_name_that_another_node_uses_now_means_that_node() -> None:
+def test_a_name_that_another_node_uses_now_means_that_node():
     """Containers get new addresses, and old ones are given again."""
     names = NodeNames((A, B))
     names.learn("http://10.0.0.1:80", A)
@@ -193,7 +191,7 @@ def test_a_name_that_another_node_uses_now_means_that_node() -> None:
     assert len(names.others) == MOST_OTHERS
 
 
-def test_a_guess_by_port_can_be_refuted_and_a_learned_name_cannot() -> None:
+def test_a_guess_by_port_can_be_refuted_and_a_learned_name_cannot():
     names = NodeNames((A, B))
     assert names.match("http://elsewhere:6100") == A
     names.refute("http://elsewhere:6100")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import Awaitable, Callable
 from contextlib import asynccontextmanager
 from typing import Any
 
@@ -87,7 +87,7 @@ HEADERS = st.fixed_dictionaries(
 RAW = st.none() | st.none() | st.none() | st.binary(max_size=100) | st.just(b"HTTP/1.1 200 OK\r\nX: " + b"x" * 200_000)
 
 
-def _reply(endless: tuple[bytes, float], **more: Any) -> Reply:
+def _reply(endless, **more):
     return Reply(forever=endless[0], every_s=endless[1], **more)
 
 
@@ -105,12 +105,12 @@ REPLIES = st.builds(
 Ask = Callable[[ConfmanClient, str], Awaitable[Any]]
 
 
-async def _each(client: ConfmanClient, node: str) -> None:
+async def _each(client, node):
     async for _ in client.each_entry(node, "n"):
         pass
 
 
-async def _remember(client: ConfmanClient, node: str) -> None:
+async def _remember(client, node):
     keys = [("bench-small-000", "k")]
     stop = asyncio.Event()
     asyncio.get_running_loop().call_later(LIMIT_S, stop.set)
@@ -139,12 +139,12 @@ ASKS: list[Ask] = [
 
 
 @asynccontextmanager
-async def _scene(replies: list[Reply], light: bool, access: Access) -> AsyncIterator[tuple[ConfmanClient, str]]:
+async def _scene(replies, light, access):
     """A node that gives these answers in turn, the last one again and again, beside another and a foreign server."""
     left = list(replies)
     places: dict[str, str] = {}
 
-    def choose(_: bytes) -> Reply:
+    def choose(_):
         reply = left.pop(0) if len(left) > 1 else left[0]
         headers = dict(reply.headers)
         for name, url in places.items():
@@ -162,7 +162,7 @@ async def _scene(replies: list[Reply], light: bool, access: Access) -> AsyncIter
         assert foreign.server.connections == 0
 
 
-async def _ask(ask: Ask, replies: list[Reply], light: bool, access: Access) -> None:
+async def _ask(ask, replies, light, access):
     shown = "an answer"
     async with asyncio.timeout(DEADLINE_S), _scene(replies, light, access) as (client, node):
         try:
@@ -174,19 +174,19 @@ async def _ask(ask: Ask, replies: list[Reply], light: bool, access: Access) -> N
 
 
 @pytest.fixture
-def small(monkeypatch: pytest.MonkeyPatch) -> None:
+def small(monkeypatch):
     """Bounds that are reached sooner."""
     monkeypatch.setattr(bounds, "LIST_BYTES", 2 << 20)
     monkeypatch.setattr(bounds, "KEPT_LIST_BYTES", 1 << 20)
     monkeypatch.setattr("confman_tui.cluster.seeding._FINISH_S", LIMIT_S)
 
 
-def _fuzz(examples: int) -> None:
+def _fuzz(examples):
     ignored = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.function_scoped_fixture]
 
     @settings(max_examples=examples, deadline=None, suppress_health_check=ignored)
     @given(st.sampled_from(ASKS), st.lists(REPLIES, min_size=1, max_size=3), st.booleans(), ACCESSES)
-    def any_answer_is_accepted_or_refused(ask: Ask, replies: list[Reply], light: bool, access: Access) -> None:
+    def any_answer_is_accepted_or_refused(ask, replies, light, access):
         run_stepped(_ask(ask, replies, light, access))
 
     process = psutil.Process()
@@ -196,12 +196,12 @@ def _fuzz(examples: int) -> None:
 
 
 @pytest.mark.usefixtures("small")
-def test_any_answer_is_accepted_or_refused() -> None:
+def test_any_answer_is_accepted_or_refused():
     _fuzz(100)
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(1200)
 @pytest.mark.usefixtures("small")
-def test_any_of_two_thousand_answers_is_accepted_or_refused() -> None:
+def test_any_of_two_thousand_answers_is_accepted_or_refused():
     _fuzz(2000)

@@ -1,7 +1,5 @@
 """Which nodes have caught up, and how long those that have not are waited for."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -12,7 +10,7 @@ from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 A, B, C = (f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
 
 
-def view(third: NodeView | None = None, at: float = 100.0, leader: str | None = A) -> ClusterView:
+def view(third=None, at=100.0, leader=A):
     """A leads, B and C follow."""
     nodes = (
         NodeView(A, NodeState.LEADER, 50.0, 7, True, A),
@@ -41,16 +39,16 @@ FOLLOWS = view().node(C)
         (replace(FOLLOWS, state=NodeState.SILENT, ready=False), "not answering"),
     ],
 )
-def test_a_node_has_caught_up_when_it_is_ready_and_in_its_leaders_term(node: NodeView, why: str) -> None:
+def test_a_node_has_caught_up_when_it_is_ready_and_in_its_leaders_term(node, why):
     assert why_behind(view(node), node) == why
     assert [one.why for one in CatchUp().behind(view(node))] == ([why] if why else [])
 
 
-def test_without_a_leader_no_node_has_caught_up() -> None:
+def test_without_a_leader_no_node_has_caught_up():
     assert [one.why for one in CatchUp().behind(view(leader=None))] == ["without a leader"] * 3
 
 
-def test_how_long_it_has_been_behind_counts_from_when_it_began() -> None:
+def test_how_long_it_has_been_behind_counts_from_when_it_began():
     catch_up = CatchUp()
     unready = replace(FOLLOWS, state=NodeState.NOT_READY, ready=False, since=70.0)
     (one,) = catch_up.behind(view(unready))
@@ -66,7 +64,7 @@ def test_how_long_it_has_been_behind_counts_from_when_it_began() -> None:
     assert one.words(104.0, 80.0) == "in another term than the leader for 4 s, not caught up for 24 s"
 
 
-def behind(node: str, held: float, *, answers: bool = True) -> Behind:
+def behind(node, held, *, answers=True):
     return Behind(node, "not ready" if answers else "refused", 100.0 - held, answers)
 
 
@@ -87,11 +85,11 @@ def behind(node: str, held: float, *, answers: bool = True) -> Behind:
         ([behind(A, 1.0, answers=False), behind(B, 1.0, answers=False), behind(C, 1.0)], [A, B], []),
     ],
 )
-def test_the_nodes_that_are_waited_for(some: list[Behind], hurt: list[str], names: list[str]) -> None:
+def test_the_nodes_that_are_waited_for(some, hurt, names):
     assert [one.node for one in awaited(some, 3, hurt, 100.0, 30.0)] == names
 
 
-def test_a_node_that_was_down_before_the_run_is_not_waited_for() -> None:
+def test_a_node_that_was_down_before_the_run_is_not_waited_for():
     some = [behind(C, 3.0, answers=False)]
     assert [one.node for one in awaited(some, 3, [], 100.0, 30.0, 96.0)] == [C]
     assert awaited(some, 3, [], 100.0, 30.0, 98.0) == ()

@@ -1,7 +1,5 @@
 """The API client: right on a real cluster, and clear about everything that is none."""
 
-from __future__ import annotations
-
 import json
 
 import pytest
@@ -21,7 +19,6 @@ from confman_tui.cluster.client import ConfmanClient
 from confman_tui.cluster.states import PollKind
 from confman_tui.cluster.write_outcome import WriteOutcome
 from confman_tui.core.errors import ClusterError
-from confman_tui.demo.supervisor import DemoCluster
 from tests.support.keys import ADMIN, READER
 from tests.support.odd_servers import OddServer, answering, free_port, http
 from tests.support.polls import poll_once
@@ -31,13 +28,13 @@ from tests.support.waiting import DEADLINE_S
 PROBLEM = "Content-Type: application/problem+json; charset=utf-8"
 
 
-async def leader_and_follower(demo: DemoCluster) -> tuple[str, str]:
+async def leader_and_follower(demo):
     polls = await poll_once(demo.urls)
     leader = next(poll.node for poll in polls if poll.role == "leader")
     return leader, next(poll.node for poll in polls if poll.role == "follower")
 
 
-async def test_namespaces_and_entries_on_a_real_cluster(demo: DemoCluster) -> None:
+async def test_namespaces_and_entries_on_a_real_cluster(demo):
     leader, follower = await leader_and_follower(demo)
     async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
         # Writes on a follower follow its redirect, and only one.
@@ -67,7 +64,7 @@ async def test_namespaces_and_entries_on_a_real_cluster(demo: DemoCluster) -> No
         assert await client.delete_namespace(leader, "client-a")
 
 
-async def test_entries_are_counted_whatever_their_values_hold(demo: DemoCluster) -> None:
+async def test_entries_are_counted_whatever_their_values_hold(demo):
     leader, _ = await leader_and_follower(demo)
     async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
         before = await client.count_entries(leader)
@@ -81,7 +78,7 @@ async def test_entries_are_counted_whatever_their_values_hold(demo: DemoCluster)
         assert await client.count_entries(leader) == before
 
 
-async def test_only_a_nodes_own_word_makes_it_the_leader_that_is_asked(demo: DemoCluster) -> None:
+async def test_only_a_nodes_own_word_makes_it_the_leader_that_is_asked(demo):
     leader, follower = await leader_and_follower(demo)
     async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
         await client.check_leads(leader)
@@ -94,7 +91,7 @@ async def test_only_a_nodes_own_word_makes_it_the_leader_that_is_asked(demo: Dem
 
 
 @pytest.mark.parametrize("size", [1, 2, 7, 64, 65, 129, 4096])
-async def test_counting_does_not_depend_on_how_the_body_is_cut(size: int) -> None:
+async def test_counting_does_not_depend_on_how_the_body_is_cut(size):
     body = json.dumps(
         [{"ns": "bench-small-owner" if n % 7 == 0 else f"n{n}", "key": "k", "value": '"ns":"'} for n in range(100)]
     ).encode()
@@ -108,7 +105,7 @@ async def test_counting_does_not_depend_on_how_the_body_is_cut(size: int) -> Non
         assert await client.count_entries(server.url) == 85
 
 
-async def test_api_keys_without_permission_are_reported(demo: DemoCluster) -> None:
+async def test_api_keys_without_permission_are_reported(demo):
     leader, follower = await leader_and_follower(demo)
     port = leader.rpartition(":")[2]
     async with ConfmanClient("nonsense-key", nodes=demo.urls) as client:
@@ -123,7 +120,7 @@ async def test_api_keys_without_permission_are_reported(demo: DemoCluster) -> No
         assert (await client.attempt_put(leader, "a", "b", "c")).outcome is WriteOutcome.REFUSED
 
 
-async def test_the_api_key_is_in_no_text(demo: DemoCluster) -> None:
+async def test_the_api_key_is_in_no_text(demo):
     leader, _ = await leader_and_follower(demo)
     secret = "very-secret-key"
     async with ConfmanClient(secret, nodes=demo.urls) as client:
@@ -137,7 +134,7 @@ async def test_the_api_key_is_in_no_text(demo: DemoCluster) -> None:
         assert len(texts) > 2
 
 
-async def test_a_write_is_attempted_once_and_its_outcome_returned(demo: DemoCluster) -> None:
+async def test_a_write_is_attempted_once_and_its_outcome_returned(demo):
     leader, follower = await leader_and_follower(demo)
     async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
         direct = await client.attempt_put(leader, "client-w", "k", "1")
@@ -152,7 +149,7 @@ async def test_a_write_is_attempted_once_and_its_outcome_returned(demo: DemoClus
         await client.delete_entry(leader, "client-w", "k")
 
 
-def problem(status: int, title: str) -> bytes:
+def problem(status, title):
     return http(status, json.dumps({"type": "about:blank", "title": title, "status": status}), PROBLEM)
 
 
@@ -175,9 +172,7 @@ def problem(status: int, title: str) -> bytes:
         (http(307), WriteOutcome.UNKNOWN, RedirectedAwayError),
     ],
 )
-async def test_each_odd_answer_has_its_fate_and_its_sentence(
-    answer: bytes, outcome: WriteOutcome, error: type[ClusterError]
-) -> None:
+async def test_each_odd_answer_has_its_fate_and_its_sentence(answer, outcome, error):
     # only the answer that never ends is given up
     limit_s = 0.3 if error is UnreachableError else DEADLINE_S
     async with answering(answer) as server, ConfmanClient(ADMIN, nodes=(server.url,), timeout_s=limit_s) as client:
@@ -190,7 +185,7 @@ async def test_each_odd_answer_has_its_fate_and_its_sentence(
         assert len(server.requests) == 2
 
 
-async def test_foreign_answers_are_quoted_as_plain_text() -> None:
+async def test_foreign_answers_are_quoted_as_plain_text():
     page = "<title>\x1b[2J[red]Grafana\u202e</title>" + "x" * 10_000
     async with answering(http(200, page)) as server, ConfmanClient(ADMIN) as client:
         for ask in (client.list_namespaces(server.url), client.count_entries(server.url)):
@@ -205,7 +200,7 @@ async def test_foreign_answers_are_quoted_as_plain_text() -> None:
 
 
 @pytest.mark.parametrize("body", ["{}", "[3]", '[{"path": 3}]', '[{"key": "k"}]', "[{}]", "", "nul", '["a"]', "null"])
-async def test_json_of_another_shape_is_not_confman(body: str) -> None:
+async def test_json_of_another_shape_is_not_confman(body):
     async with answering(http(200, body)) as server, ConfmanClient(ADMIN) as client:
         for ask in (
             client.list_namespaces(server.url),
@@ -216,11 +211,11 @@ async def test_json_of_another_shape_is_not_confman(body: str) -> None:
                 await ask
 
 
-def test_a_silent_node_is_unreachable_and_its_write_unknown() -> None:
+def test_a_silent_node_is_unreachable_and_its_write_unknown():
     run_stepped(one_silent())
 
 
-async def one_silent() -> None:
+async def one_silent():
     async with answering(lambda _: None) as server, ConfmanClient(ADMIN, timeout_s=0.1) as client:
         assert (await client.attempt_put(server.url, "n", "k", "v", 0.1)).outcome is WriteOutcome.UNKNOWN
         with pytest.raises(UnreachableError) as caught:
@@ -231,7 +226,7 @@ async def one_silent() -> None:
         assert len(server.requests) == 3
 
 
-async def test_the_key_goes_to_no_node_that_is_not_configured() -> None:
+async def test_the_key_goes_to_no_node_that_is_not_configured():
     async with answering(http(200, "{}")) as elsewhere:
         there = f"Location: {elsewhere.url}/api/v1/namespaces/n/config/k"
         async with answering(http(307, "", there)) as server, ConfmanClient(ADMIN, nodes=(server.url,)) as client:
@@ -247,7 +242,7 @@ async def test_the_key_goes_to_no_node_that_is_not_configured() -> None:
 
 
 @pytest.mark.parametrize("inside", [None, "http://leader.internal:8080"], ids=["as configured", "by its own name"])
-async def test_one_redirect_is_followed_with_method_body_and_key_and_the_path_as_it_was(inside: str | None) -> None:
+async def test_one_redirect_is_followed_with_method_body_and_key_and_the_path_as_it_was(inside):
     async with answering(http(200, "{}")) as leader:
         raw = f'Location: {inside or leader.url}/api/v1/namespaces/n/config/a b"'
         async with (
@@ -263,10 +258,10 @@ async def test_one_redirect_is_followed_with_method_body_and_key_and_the_path_as
             assert second.endswith(b'{"value":"v","type":"string"}')
 
 
-async def test_redirects_do_not_loop() -> None:
+async def test_redirects_do_not_loop():
     servers: list[OddServer] = []
 
-    def to(other: int) -> bytes:
+    def to(other):
         return http(307, "", f"Location: {servers[other].url}/x")
 
     async with answering(lambda _: to(1)) as one, answering(lambda _: to(0)) as two:

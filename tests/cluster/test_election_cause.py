@@ -1,17 +1,14 @@
 """Why a leader was replaced: elections recorded from a real Confman, and the cases in which little can be known."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.election_cause import GONE_S, LOOK_BACK_S, TOO_LATE_S, Answers, Evidence, judge
-from confman_tui.cluster.elections import Election, ElectionCause, Fault, FaultKind
+from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind
 from confman_tui.cluster.states import Poll, PollKind
 from tests.support.replay import DATA, EPOCH, NODES, Replay, cluster, led_by, timeline, trial
 
@@ -19,7 +16,7 @@ A, B, C = NODES
 GONE, SPURIOUS, UNKNOWN = ElectionCause.NODE_GONE, ElectionCause.SPURIOUS, ElectionCause.UNKNOWN
 
 
-def judged(replay: Replay) -> Election:
+def judged(replay):
     """The only election, whose cause stays what it was when its recovery is known."""
     measured = [one for one in replay.run() if not one.stalled]
     assert len({(one.origin, one.cause, one.evidence) for one in measured}) == 1, measured
@@ -41,7 +38,7 @@ def judged(replay: Replay) -> Election:
         ("no_quorum_paused", "2 of 3 nodes did not answer: the old leader had no majority"),
     ],
 )
-def test_a_node_that_somebody_else_killed_or_paused_is_gone(name: str, evidence: str, poll_s: float) -> None:
+def test_a_node_that_somebody_else_killed_or_paused_is_gone(name, evidence, poll_s):
     replay = timeline(name, poll_s)
     replay.faults = []
     election = judged(replay)
@@ -49,7 +46,7 @@ def test_a_node_that_somebody_else_killed_or_paused_is_gone(name: str, evidence:
     assert election.evidence.startswith(evidence)
 
 
-def test_a_recorded_leader_lost_its_place_for_late_messages_alone() -> None:
+def test_a_recorded_leader_lost_its_place_for_late_messages_alone():
     """Two processors, busy with other work; one node was down, and the other follower answered too late."""
     replay = timeline("spurious")
     election = judged(replay)
@@ -60,7 +57,7 @@ def test_a_recorded_leader_lost_its_place_for_late_messages_alone() -> None:
     assert election.evidence.endswith("; 1 of 3 nodes was away")
 
 
-def test_a_leader_that_led_again_without_serving_a_write_was_lost_when_it_was_lost_last() -> None:
+def test_a_leader_that_led_again_without_serving_a_write_was_lost_when_it_was_lost_last():
     replay = timeline("spurious")
     silent = [poll for poll in replay.polls if poll.node == A and 3.0 <= poll.sent - EPOCH < 3.4]
     replay.polls = [poll for poll in replay.polls if poll not in silent]
@@ -74,7 +71,7 @@ def test_a_leader_that_led_again_without_serving_a_write_was_lost_when_it_was_lo
 
 
 @pytest.mark.parametrize("kind", ["kill", "pause"])
-def test_the_same_election_is_ours_where_we_did_it(kind: str) -> None:
+def test_the_same_election_is_ours_where_we_did_it(kind):
     replay = trial(json.loads((DATA / "elections.json").read_text())[kind]["trials"][0], 0.25)
     election = judged(replay)
     assert (election.cause, election.evidence) == (ElectionCause.INJECTED, f"{kind} of the old leader")
@@ -85,7 +82,7 @@ def test_the_same_election_is_ours_where_we_did_it(kind: str) -> None:
 # Made-up ones: A leads, and C is elected 5 s later
 
 
-def replaced(*spans: tuple[float, dict[str, Any]], every: float = 0.25, joins: float = 5.0) -> Replay:
+def replaced(*spans, every=0.25, joins=5.0):
     """All follow C from 5.0 s on, A from ``joins`` on; ``spans`` are the differences."""
     replay = Replay()
     later = [(5.0, led_by(C, 2, B, C)), (joins, led_by(C, 2, A))]
@@ -93,13 +90,13 @@ def replaced(*spans: tuple[float, dict[str, Any]], every: float = 0.25, joins: f
     return replay
 
 
-def test_a_leader_that_answered_all_the_while_was_replaced_for_a_late_message() -> None:
+def test_a_leader_that_answered_all_the_while_was_replaced_for_a_late_message():
     election = judged(replaced())
     assert (election.cause, election.fault) == (SPURIOUS, None)
     assert election.evidence == "the old leader answered all 12 polls of the 3 s before, the slowest after 2 ms"
 
 
-def test_late_answers_are_answers() -> None:
+def test_late_answers_are_answers():
     """Some polls reach their deadline, and never for as long as a follower waits at the least."""
     slow = [(3.0, {A: None}), (3.3, led_by(A, 1, A)), (4.0, {A: None}), (4.3, led_by(A, 1, A))]
     election = judged(replaced(*slow, every=0.1))
@@ -107,24 +104,24 @@ def test_late_answers_are_answers() -> None:
     assert election.evidence.startswith("the old leader answered 24 of 30 polls of the 3 s before, never silent for")
 
 
-def test_a_leader_that_somebody_paused_for_a_moment_was_gone_though_it_is_back() -> None:
+def test_a_leader_that_somebody_paused_for_a_moment_was_gone_though_it_is_back():
     election = judged(replaced((2.5, {A: None}), (4.5, led_by(A, 1, A)), every=0.1))
     assert election.cause is GONE
     assert election.evidence.startswith("the old leader did not answer for 2.")
 
 
-def blackout() -> Replay:
+def blackout():
     """No node answers for 2 s, then another leads."""
     return replaced((2.6, dict.fromkeys(NODES)), (4.6, led_by(A, 1)), every=0.1)
 
 
-def test_silence_of_all_nodes_says_nothing_of_the_leader() -> None:
+def test_silence_of_all_nodes_says_nothing_of_the_leader():
     election = judged(blackout())
     assert election.cause is UNKNOWN
     assert election.evidence.startswith("no node answered the polls, which may have been held up themselves")
 
 
-def test_writes_that_it_took_meanwhile_show_a_leader_that_was_too_busy_for_polls() -> None:
+def test_writes_that_it_took_meanwhile_show_a_leader_that_was_too_busy_for_polls():
     replay = blackout()
     replay.writes(EPOCH, EPOCH + 4.9, 0.05, wait=0.3)
     replay.taken_by = A
@@ -133,7 +130,7 @@ def test_writes_that_it_took_meanwhile_show_a_leader_that_was_too_busy_for_polls
     assert "and took writes, never silent for more than 0." in election.evidence
 
 
-def test_without_polls_no_cause_is_claimed() -> None:
+def test_without_polls_no_cause_is_claimed():
     replay = replaced()
     replay.polls = [poll for poll in replay.polls if not EPOCH + 3.1 < poll.sent < EPOCH + 4.9]
     election = judged(replay)
@@ -141,7 +138,7 @@ def test_without_polls_no_cause_is_claimed() -> None:
     assert election.evidence.endswith("it was not asked for 2.0 s")
 
 
-def test_a_leader_that_follows_late_had_been_cut_off() -> None:
+def test_a_leader_that_follows_late_had_been_cut_off():
     election = judged(replaced(joins=8.0))
     assert election.cause is UNKNOWN
     assert election.evidence.endswith("but followed its successor 3.0 s late: it had been cut off from the others")
@@ -154,7 +151,7 @@ def test_a_leader_that_follows_late_had_been_cut_off() -> None:
         ([Fault(FaultKind.SLOW, B, EPOCH + 1, amount=2.0)], "disturbing a node's links (slow)"),
     ],
 )
-def test_a_fault_on_another_node_leaves_a_doubt(faults: list[Fault], why: str) -> None:
+def test_a_fault_on_another_node_leaves_a_doubt(faults, why):
     replay = replaced()
     replay.faults = faults
     election = judged(replay)
@@ -162,7 +159,7 @@ def test_a_fault_on_another_node_leaves_a_doubt(faults: list[Fault], why: str) -
     assert why in election.evidence
 
 
-def test_a_leader_that_leads_on_in_its_term_was_not_replaced() -> None:
+def test_a_leader_that_leads_on_in_its_term_was_not_replaced():
     replay = Replay()
     cluster(replay, [(0.0, led_by(A, 1)), (5.0, {A: None}), (7.0, led_by(A, 1))], 12.0)
     measured = replay.run()
@@ -183,9 +180,7 @@ polls = st.builds(
 
 @settings(max_examples=100, deadline=None)
 @given(st.lists(polls, max_size=60), st.floats(3, 7), st.floats(-2, 2), st.floats(0, 2))
-def test_no_election_is_called_spurious_whose_old_leader_may_have_been_silent(
-    asked: list[Poll], stood: float, lost: float, led: float
-) -> None:
+def test_no_election_is_called_spurious_whose_old_leader_may_have_been_silent(asked, stood, lost, led):
     found = judge(Evidence(A, 3, 0.0, stood + lost, stood, stood + led, stood + led, Answers(asked)))
     assert found.evidence
     if found.cause is SPURIOUS:

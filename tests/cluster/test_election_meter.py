@@ -20,7 +20,7 @@ RECORDED: dict[str, Any] = json.loads((DATA / "elections.json").read_text())
 TRIALS = [(kind, number) for kind in ("kill", "pause") for number in range(10)]
 
 
-def assert_without_writes(election: Election, gap: float, apart: float) -> None:
+def assert_without_writes(election, gap, apart):
     """From acknowledgement to acknowledgement it was this gap, with attempts so far apart at its edges."""
     assert election.without_writes_s is not None
     assert abs(election.without_writes_s - gap) <= election.write_uncertainty_s + 2.1e-3
@@ -31,7 +31,7 @@ def assert_without_writes(election: Election, gap: float, apart: float) -> None:
 @pytest.mark.heavy
 @pytest.mark.parametrize(("kind", "number"), TRIALS)
 @pytest.mark.parametrize("poll_s", [0.02, 0.1])
-def test_each_recorded_trial_gives_its_own_figures(kind: str, number: int, poll_s: float) -> None:
+def test_each_recorded_trial_gives_its_own_figures(kind, number, poll_s):
     entry = RECORDED[kind]["trials"][number]
     measured = trial(entry, poll_s).run()
     assert len(measured) == 2
@@ -60,14 +60,14 @@ def test_each_recorded_trial_gives_its_own_figures(kind: str, number: int, poll_
     assert measured[1].recover90_s == pytest.approx(entry["first_ok_write_s"], abs=0.11)
 
 
-def only(replay: Replay) -> Election:
+def only(replay):
     measured = replay.run()
     finals = {election.origin: election for election in measured}
     assert len(finals) == 1, measured
     return next(iter(finals.values()))
 
 
-def test_leader_killed() -> None:
+def test_leader_killed():
     election = only(timeline("leader_kill", 0.02))
     assert (election.old_leader, election.new_leader, election.rounds) == (B, A, 1)
     assert election.fault == Fault(FaultKind.KILL, B, EPOCH + 2.102)
@@ -85,7 +85,7 @@ def test_leader_killed() -> None:
 
 
 @pytest.mark.parametrize("poll_s", [0.02, 0.1])
-def test_leader_paused(poll_s: float) -> None:
+def test_leader_paused(poll_s):
     election = only(timeline("leader_pause", poll_s))
     assert (election.old_leader, election.new_leader, election.rounds) == (A, C, 1)
     assert election.fault == Fault(FaultKind.PAUSE, A, EPOCH + 2.078)
@@ -99,19 +99,19 @@ def test_leader_paused(poll_s: float) -> None:
     assert election.without_writes_s == pytest.approx(9.031 - 2.078, abs=0.06)
 
 
-def test_leader_resumed_in_the_middle_of_the_election() -> None:
+def test_leader_resumed_in_the_middle_of_the_election():
     election = only(timeline("leader_pause_short"))
     assert (election.old_leader, election.new_leader, election.rounds) == (C, A, 1)
     assert election.fault is not None
     assert election.serving_s == pytest.approx(8.27 - 2.1, abs=0.11)
 
 
-def test_follower_killed_is_no_election() -> None:
+def test_follower_killed_is_no_election():
     assert timeline("follower_kill").run() == []
 
 
 @pytest.mark.parametrize("name", ["no_quorum", "no_quorum_paused"])
-def test_without_a_majority_the_second_fault_is_the_cause_and_revival_the_end(name: str) -> None:
+def test_without_a_majority_the_second_fault_is_the_cause_and_revival_the_end(name):
     replay = timeline(name)
     elections = replay.run()
     assert elections
@@ -129,7 +129,7 @@ def test_without_a_majority_the_second_fault_is_the_cause_and_revival_the_end(na
 # Made-up ones
 
 
-def test_an_election_without_a_fault_of_ours_begins_at_the_last_good_moment() -> None:
+def test_an_election_without_a_fault_of_ours_begins_at_the_last_good_moment():
     replay = Replay()
     spans = [(0.0, led_by(A, 1)), (5.05, {A: "ConnectError"}), (6.0, led_by(B, 2, B, C))]
     cluster(replay, spans, 12.0)
@@ -147,7 +147,7 @@ def test_an_election_without_a_fault_of_ours_begins_at_the_last_good_moment() ->
 
 
 @pytest.mark.parametrize("term_after", [1, 4])
-def test_a_leader_that_comes_back_by_itself_is_a_disruption(term_after: int) -> None:
+def test_a_leader_that_comes_back_by_itself_is_a_disruption(term_after):
     replay = Replay()
     spans = [(0.0, led_by(A, 1)), (5.0, {A: (503, "follower", None, 1)}), (6.0, led_by(A, term_after))]
     cluster(replay, spans, 12.0)
@@ -162,7 +162,7 @@ def test_a_leader_that_comes_back_by_itself_is_a_disruption(term_after: int) -> 
     assert_without_writes(election, 1.05, 0.055)
 
 
-def test_a_second_fault_in_the_same_election_belongs_to_it() -> None:
+def test_a_second_fault_in_the_same_election_belongs_to_it():
     replay = Replay()
     replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 5.0), Fault(FaultKind.PAUSE, B, EPOCH + 6.25)]
     replay.faults.append(Fault(FaultKind.RESTART, A, EPOCH + 7.0))
@@ -179,7 +179,7 @@ def test_a_second_fault_in_the_same_election_belongs_to_it() -> None:
     assert_without_writes(election, 3.145, 0.055)
 
 
-def test_a_second_fault_after_writes_went_through_is_an_election_of_its_own() -> None:
+def test_a_second_fault_after_writes_went_through_is_an_election_of_its_own():
     replay = Replay()
     replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 5.0), Fault(FaultKind.RESTART, A, EPOCH + 6.5)]
     replay.faults.append(Fault(FaultKind.KILL, B, EPOCH + 9.0))
@@ -195,7 +195,7 @@ def test_a_second_fault_after_writes_went_through_is_an_election_of_its_own() ->
     assert [one.recover90_s is not None for one in measured] == [False, True, False, True]
 
 
-def test_an_isolated_leader_goes_on_claiming_until_a_higher_term() -> None:
+def test_an_isolated_leader_goes_on_claiming_until_a_higher_term():
     replay = Replay()
     replay.faults = [Fault(FaultKind.ISOLATE, A, EPOCH + 5.0)]
     spans = [(0.0, led_by(A, 1)), (6.5, led_by(B, 2, B)), (6.8, led_by(B, 2, C))]
@@ -210,7 +210,7 @@ def test_an_isolated_leader_goes_on_claiming_until_a_higher_term() -> None:
     assert election.agree_s == pytest.approx(1.8, abs=0.12)
 
 
-def test_agreement_is_not_earlier_than_the_claim_that_it_is_about() -> None:
+def test_agreement_is_not_earlier_than_the_claim_that_it_is_about():
     """A follower's answer that names the new leader may have been asked for before the one that shows the claim."""
     meter = ElectionMeter(NODES, WriteStream())
     meter.fact(Fact(FactKind.LEADER_LOST, EPOCH + 1.0, A, 1, uncertainty_s=0.01))
@@ -223,7 +223,7 @@ def test_agreement_is_not_earlier_than_the_claim_that_it_is_about() -> None:
     assert election.agree_s == election.claim_s
 
 
-def quiet_writes(replay: Replay, end: float, *outages: tuple[float, float]) -> None:
+def quiet_writes(replay, end, *outages):
     """Steady writes that fail within the outages."""
     at = 0.0
     for start, until in outages:
@@ -233,7 +233,7 @@ def quiet_writes(replay: Replay, end: float, *outages: tuple[float, float]) -> N
     replay.writes(EPOCH + at, EPOCH + end, 0.05)
 
 
-def test_a_fault_that_was_undone_long_ago_explains_nothing() -> None:
+def test_a_fault_that_was_undone_long_ago_explains_nothing():
     replay = Replay()
     replay.faults = [Fault(FaultKind.PAUSE, A, EPOCH + 2.0), Fault(FaultKind.RESUME, A, EPOCH + 2.05)]
     cluster(replay, [(0.0, led_by(A, 1)), (8.0, {A: "ConnectError"}), (9.0, led_by(B, 2, B, C))], 14.0)
@@ -241,7 +241,7 @@ def test_a_fault_that_was_undone_long_ago_explains_nothing() -> None:
     assert only(replay).fault is None
 
 
-def test_a_fault_explains_one_election_only() -> None:
+def test_a_fault_explains_one_election_only():
     """Somebody else starts the killed node again; it leads, and is lost once more without our doing."""
     replay = Replay()
     replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 5.0)]
@@ -254,7 +254,7 @@ def test_a_fault_explains_one_election_only() -> None:
     assert [one.new_leader for one in measured.values()] == [B, A, B]
 
 
-def test_reads_meanwhile_count_for_their_share_of_the_time() -> None:
+def test_reads_meanwhile_count_for_their_share_of_the_time():
     replay = Replay()
     replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 5.0)]
     cluster(replay, [(0.0, led_by(A, 1)), (5.0, {A: "ConnectError"}), (7.0, led_by(B, 2, B, C))], 13.0)
@@ -267,8 +267,8 @@ def test_reads_meanwhile_count_for_their_share_of_the_time() -> None:
     assert election.reads_failed == pytest.approx(25, abs=1)
 
 
-def test_recovery_waits_for_nine_tenths_and_a_change_of_load_ends_the_waiting() -> None:
-    def half_speed_until(back: float) -> Replay:
+def test_recovery_waits_for_nine_tenths_and_a_change_of_load_ends_the_waiting():
+    def half_speed_until(back):
         replay = Replay()
         replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 5.0)]
         cluster(replay, [(0.0, led_by(A, 1)), (5.0, {A: "ConnectError"}), (6.0, led_by(B, 2, B, C))], 20.0)
@@ -292,7 +292,7 @@ def test_recovery_waits_for_nine_tenths_and_a_change_of_load_ends_the_waiting() 
     assert replay.meter.tick(EPOCH + 25) == ()
 
 
-def test_a_load_that_begins_in_an_outage_can_not_recover_to_what_was_before() -> None:
+def test_a_load_that_begins_in_an_outage_can_not_recover_to_what_was_before():
     replay = Replay()
     replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 5.0)]
     cluster(replay, [(0.0, led_by(A, 1)), (5.0, {A: "ConnectError"}), (6.0, led_by(B, 2, B, C))], 13.0)
@@ -305,7 +305,7 @@ def test_a_load_that_begins_in_an_outage_can_not_recover_to_what_was_before() ->
     assert election.recover90_s is None
 
 
-def test_without_earlier_writes_the_time_without_writes_starts_at_the_last_good_poll() -> None:
+def test_without_earlier_writes_the_time_without_writes_starts_at_the_last_good_poll():
     replay = Replay()
     replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 15.0)]
     cluster(replay, [(0.0, led_by(A, 1)), (15.0, {A: "ConnectError"}), (16.0, led_by(B, 2, B, C))], 23.0)
@@ -318,7 +318,7 @@ def test_without_earlier_writes_the_time_without_writes_starts_at_the_last_good_
     assert_without_writes(election, 1.0, 0.15)
 
 
-def test_an_election_without_any_writes_is_still_measured() -> None:
+def test_an_election_without_any_writes_is_still_measured():
     replay = Replay()
     replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 5.0)]
     cluster(replay, [(0.0, led_by(A, 1)), (5.0, {A: "ConnectError"}), (6.0, led_by(B, 2, B, C))], 13.0)
@@ -328,7 +328,7 @@ def test_an_election_without_any_writes_is_still_measured() -> None:
     assert election.serving_s == pytest.approx(1.0, abs=0.11)
 
 
-def test_an_election_without_an_end_is_given_as_far_as_it_is_known() -> None:
+def test_an_election_without_an_end_is_given_as_far_as_it_is_known():
     replay = Replay()
     replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 5.0)]
     cluster(replay, [(0.0, led_by(A, 1)), (5.0, {A: "ConnectError"})], 13.0)
@@ -358,7 +358,7 @@ faults = st.builds(
 @pytest.mark.heavy
 @settings(max_examples=200, deadline=None)
 @given(st.lists(st.one_of(facts, faults), max_size=40), st.booleans())
-def test_any_order_of_facts_and_faults_gives_consistent_elections(events: list[Fact | Fault], ordered: bool) -> None:
+def test_any_order_of_facts_and_faults_gives_consistent_elections(events, ordered):
     stream = WriteStream()
     meter = ElectionMeter(NODES, stream)
     measured: list[Election] = []
@@ -383,5 +383,5 @@ def test_any_order_of_facts_and_faults_gives_consistent_elections(events: list[F
         assert all(step is None or step >= 0 for step in steps_seen)
 
 
-def test_polls_of_the_helper_are_polls() -> None:
+def test_polls_of_the_helper_are_polls():
     assert answer(A, EPOCH, 200, "leader", A + "/", 3).leader == A

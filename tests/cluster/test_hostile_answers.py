@@ -38,7 +38,7 @@ SPARE = 24 << 20
 Ask = Callable[[ConfmanClient, str], Awaitable[Any]]
 
 
-async def each(client: ConfmanClient, node: str) -> int:
+async def each(client, node):
     count = 0
     async for _ in client.each_entry(node, "n"):
         count += 1
@@ -61,7 +61,7 @@ ASKS = SINGLE | LISTS
 
 
 @pytest.mark.parametrize("ask", SINGLE.values(), ids=SINGLE)
-async def test_a_body_without_an_end_is_left_unread(ask: Ask) -> None:
+async def test_a_body_without_an_end_is_left_unread(ask):
     async with hostile(flood(b"{")) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client:
         with pytest.raises(OversizedError, match=r"answers with more than 6\d(\.\d+)? KB"):
             await ask(client, node.url)
@@ -70,7 +70,7 @@ async def test_a_body_without_an_end_is_left_unread(ask: Ask) -> None:
 
 
 @pytest.mark.parametrize("ask", LISTS.values(), ids=LISTS)
-async def test_a_list_without_an_end_is_given_up(ask: Ask, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_list_without_an_end_is_given_up(ask, monkeypatch):
     for name in ("LIST_BYTES", "KEPT_LIST_BYTES"):
         monkeypatch.setattr(bounds, name, 4 << 20)
     item = json.dumps({"ns": "n", "path": "n", "key": "k", "value": "x" * 60_000}).encode()
@@ -84,7 +84,7 @@ async def test_a_list_without_an_end_is_given_up(ask: Ask, monkeypatch: pytest.M
         assert node.sent < (4 << 20) + SPARE
 
 
-async def test_a_list_that_is_kept_is_bounded_by_its_items_too(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_list_that_is_kept_is_bounded_by_its_items_too(monkeypatch):
     monkeypatch.setattr(bounds, "KEPT_ITEMS", 1000)
     async with (
         hostile(flood(b'[{"path":""}', b',{"path":""}' * 1000)) as node,
@@ -95,7 +95,7 @@ async def test_a_list_that_is_kept_is_bounded_by_its_items_too(monkeypatch: pyte
 
 
 @pytest.mark.parametrize("begin", [b'["', b"[0.", b"[1", b'[{"a":'])
-async def test_an_item_without_an_end_is_given_up(begin: bytes) -> None:
+async def test_an_item_without_an_end_is_given_up(begin):
     async with (
         hostile(flood(begin, b"1" * BLOCK)) as node,
         ConfmanClient(ADMIN, timeout_s=DEADLINE_S) as client,
@@ -106,13 +106,13 @@ async def test_an_item_without_an_end_is_given_up(begin: bytes) -> None:
         assert node.sent < 2 * ITEM_CHARACTERS + SPARE
 
 
-async def test_the_first_entries_are_all_that_is_read_of_a_list() -> None:
+async def test_the_first_entries_are_all_that_is_read_of_a_list():
     item = json.dumps({"key": "k", "value": "v"}).encode()
     async with hostile(flood(b"[" + item, b"," + item)) as node, ConfmanClient(ADMIN, timeout_s=DEADLINE_S) as client:
         assert len(await client.list_entries(node.url, "n", first=3)) == 3
 
 
-async def test_a_namespace_that_grows_without_an_end_is_not_kept(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_namespace_that_grows_without_an_end_is_not_kept(monkeypatch):
     monkeypatch.setattr(bounds, "LIST_BYTES", 4 << 20)
     item = json.dumps({"key": "k", "value": "x" * 60_000}).encode()
 
@@ -125,7 +125,7 @@ async def test_a_namespace_that_grows_without_an_end_is_not_kept(monkeypatch: py
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
-async def test_compressed_answers_are_refused(ask: Ask) -> None:
+async def test_compressed_answers_are_refused(ask):
     """One MB of gzip stands for a thousand: 0.85 GB were held for a while."""
     async with hostile(bomb()) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client:
         with pytest.raises(NotConfmanError, match=r"answers compressed \(gzip\)"):
@@ -134,8 +134,8 @@ async def test_compressed_answers_are_refused(ask: Ask) -> None:
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
-def test_an_answer_has_an_end_in_time_however_regularly_its_bytes_come(ask: Ask) -> None:
-    async def asked() -> None:
+def test_an_answer_has_an_end_in_time_however_regularly_its_bytes_come(ask):
+    async def asked():
         item = b'{"ns":"n","path":"n","key":"k","value":"v"}'
         loop = asyncio.get_running_loop()
         async with (
@@ -152,16 +152,16 @@ def test_an_answer_has_an_end_in_time_however_regularly_its_bytes_come(ask: Ask)
 
 
 @pytest.mark.heavy
-async def test_single_bytes_as_fast_as_they_are_taken_end_in_time() -> None:
+async def test_single_bytes_as_fast_as_they_are_taken_end_in_time():
     async with hostile(flood(b"[", b" ")) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=0.2) as client:
         with pytest.raises(UnreachableError, match="no answer in time"):
             await client.count_entries(node.url)
 
 
-def test_a_leader_that_drips_is_given_up_within_the_patience() -> None:
+def test_a_leader_that_drips_is_given_up_within_the_patience():
     """As seeding, cleaning and putting back do it."""
 
-    async def asked() -> None:
+    async def asked():
         loop = asyncio.get_running_loop()
         async with hostile(drip()) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=2.0) as client:
             began = loop.time()
@@ -174,7 +174,7 @@ def test_a_leader_that_drips_is_given_up_within_the_patience() -> None:
     run_stepped(asked())
 
 
-async def test_headers_without_an_end_are_given_up() -> None:
+async def test_headers_without_an_end_are_given_up():
     raw = b"HTTP/1.1 200 OK\r\nX: " + b"x" * (1 << 20)
     async with hostile(Reply(raw=raw)) as node, ConfmanClient(ADMIN, timeout_s=DEADLINE_S) as client:
         with pytest.raises(ClusterError):
@@ -195,7 +195,7 @@ async def test_headers_without_an_end_are_given_up() -> None:
         (Reply(301), "redirects to no Location"),
     ],
 )
-async def test_a_poll_of_such_a_node_reports_the_reason(reply: Reply, words: str) -> None:
+async def test_a_poll_of_such_a_node_reports_the_reason(reply, words):
     async with hostile(reply) as node:
         (poll,) = await poll_once((node.url,), deadline_s=DEADLINE_S)
         assert poll.kind is PollKind.NOT_CONFMAN
@@ -210,8 +210,8 @@ async def test_a_poll_of_such_a_node_reports_the_reason(reply: Reply, words: str
 
 @pytest.mark.parametrize("status", [307, 308])
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
-async def test_one_redirect_to_a_configured_node_is_followed(ask: Ask, status: int) -> None:
-    def answer(request: bytes) -> Reply:
+async def test_one_redirect_to_a_configured_node_is_followed(ask, status):
+    def answer(request):
         single = b"/config/k" in request
         body = b'{"namespace":"n","key":"k","value":"v"}' if single else b"[]"
         return Reply(body=body, length=len(body))
@@ -229,7 +229,7 @@ async def test_one_redirect_to_a_configured_node_is_followed(ask: Ask, status: i
 @pytest.mark.heavy
 @pytest.mark.parametrize("status", [301, 302, 303, 307, 308])
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
-async def test_no_key_leaves_the_configured_nodes(ask: Ask, status: int) -> None:
+async def test_no_key_leaves_the_configured_nodes(ask, status):
     async with hostile(Reply(body=b"[]")) as foreign:
         places = [foreign.url, foreign.url.replace("127.0.0.1", "user:word@127.0.0.1"), f"//{foreign.url[7:]}"]
         replies = [Reply(status, {"Location": f"{place}/x"}) for place in places]
@@ -245,7 +245,7 @@ async def test_no_key_leaves_the_configured_nodes(ask: Ask, status: int) -> None
         assert foreign.server.connections == 0
 
 
-async def test_a_redirect_of_a_write_that_would_become_a_read_is_no_write() -> None:
+async def test_a_redirect_of_a_write_that_would_become_a_read_is_no_write():
     """A 302 on a PUT became a GET, whose 200 counted as an acknowledged write."""
     async with hostile(Reply(body=b"{}")) as other:
         async with (
@@ -258,7 +258,7 @@ async def test_a_redirect_of_a_write_that_would_become_a_read_is_no_write() -> N
         assert other.received == []
 
 
-async def test_a_second_redirect_is_a_failure_of_its_own() -> None:
+async def test_a_second_redirect_is_a_failure_of_its_own():
     urls: list[str] = []
     async with hostile(lambda _: Reply(307, {"Location": urls[0]})) as one:
         async with hostile(Reply(307, {"Location": one.url})) as two:
@@ -270,7 +270,7 @@ async def test_a_second_redirect_is_a_failure_of_its_own() -> None:
         assert len(one.received) == len(two.received) == len(ASKS)
 
 
-async def test_a_leader_outside_the_nodes_gets_no_request() -> None:
+async def test_a_leader_outside_the_nodes_gets_no_request():
     """A node's word for who leads is shown, and nothing is sent there."""
     async with hostile(Reply()) as foreign:
         cluster = {"role": "follower", "leaderKnown": True, "leader": foreign.url + "/", "term": 1}
@@ -285,7 +285,7 @@ async def test_a_leader_outside_the_nodes_gets_no_request() -> None:
         assert foreign.server.connections == 0
 
 
-async def test_an_entry_counts_only_under_the_name_that_was_asked_for() -> None:
+async def test_an_entry_counts_only_under_the_name_that_was_asked_for():
     body = b'{"namespace":"n","key":"other","value":"v"}'
     async with hostile(Reply(body=body, length=len(body))) as node, ConfmanClient(ADMIN) as client:
         with pytest.raises(NotConfmanError, match="not Confman's"):

@@ -1,13 +1,10 @@
 """Two programs on one cluster and tier: the second refuses and names the first. With real processes."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os
 import socket
 import sys
-from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import asdict, replace
 from pathlib import Path
@@ -19,18 +16,16 @@ from hypothesis import strategies as st
 
 from confman_tui.cluster import lease as lease_module
 from confman_tui.cluster import removal
-from confman_tui.cluster.client import ConfmanClient
 from confman_tui.cluster.lease import Lease, LeaseHeldError, Owner, owners
-from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.settings.tiers import PROBE_NAMESPACE, owner_namespace
 from tests.support.waiting import DEADLINE_S
-from tests.support.watched_cluster import Watch, watched_client
+from tests.support.watched_cluster import watched_client
 
 ROOT = Path(__file__).parent.parent.parent
 
 
 @asynccontextmanager
-async def holder(tier: str, folder: Path, nodes: tuple[str, ...]) -> AsyncIterator[asyncio.subprocess.Process]:
+async def holder(tier, folder, nodes):
     """A second program; ended when the block is left."""
     process = await asyncio.create_subprocess_exec(
         sys.executable,
@@ -51,17 +46,17 @@ async def holder(tier: str, folder: Path, nodes: tuple[str, ...]) -> AsyncIterat
         await process.wait()
 
 
-def locks(folder: Path) -> list[Path]:
+def locks(folder):
     """The lock files that are there."""
     return list(folder.glob("*.lock"))
 
 
-async def line(process: asyncio.subprocess.Process) -> str:
+async def line(process):
     assert process.stdout is not None
     return (await asyncio.wait_for(process.stdout.readline(), DEADLINE_S)).decode().strip()
 
 
-async def present(client: ConfmanClient, watch: Watch, tier: str) -> bool:
+async def present(client, watch, tier):
     leader = watch.leader()
     assert leader is not None
     paths = [one.path for one in await client.list_namespaces(leader)]
@@ -72,9 +67,7 @@ async def present(client: ConfmanClient, watch: Watch, tier: str) -> bool:
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("same_folder", [True, False], ids=["by-the-file", "by-the-cluster"])
-async def test_the_second_program_refuses_and_names_the_first(
-    demo: DemoCluster, tmp_path: Path, same_folder: bool
-) -> None:
+async def test_the_second_program_refuses_and_names_the_first(demo, tmp_path, same_folder):
     theirs = tmp_path if same_folder else tmp_path / "elsewhere"
     theirs.mkdir(exist_ok=True)
     async with watched_client(demo.urls) as (client, watch), holder("small", theirs, demo.urls) as other:
@@ -112,7 +105,7 @@ async def test_the_second_program_refuses_and_names_the_first(
         assert locks(tmp_path) == []
 
 
-async def test_a_killed_programs_lease_is_a_leftover(demo: DemoCluster, tmp_path: Path) -> None:
+async def test_a_killed_programs_lease_is_a_leftover(demo, tmp_path):
     async with watched_client(demo.urls) as (client, watch):
         async with holder("small", tmp_path, demo.urls) as other:
             assert await line(other) == "held"
@@ -126,7 +119,7 @@ async def test_a_killed_programs_lease_is_a_leftover(demo: DemoCluster, tmp_path
         assert await removal.leftovers(client, leader) == ()
 
 
-async def test_a_program_of_another_machine_is_refused_with_a_way_out(demo: DemoCluster, tmp_path: Path) -> None:
+async def test_a_program_of_another_machine_is_refused_with_a_way_out(demo, tmp_path):
     async with watched_client(demo.urls) as (client, watch):
         leader = watch.leader()
         assert leader is not None
@@ -142,7 +135,7 @@ async def test_a_program_of_another_machine_is_refused_with_a_way_out(demo: Demo
         await (await Lease.acquire(client, watch.leader, demo.urls, "small", tmp_path)).release(client, watch.leader)
 
 
-async def test_an_unreadable_claim_is_respected(demo: DemoCluster, tmp_path: Path) -> None:
+async def test_an_unreadable_claim_is_respected(demo, tmp_path):
     async with watched_client(demo.urls) as (client, watch):
         leader = watch.leader()
         assert leader is not None
@@ -154,9 +147,7 @@ async def test_an_unreadable_claim_is_respected(demo: DemoCluster, tmp_path: Pat
         await client.delete_namespace(leader, space)
 
 
-async def test_of_two_that_begin_at_once_at_most_one_stays(
-    demo: DemoCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_of_two_that_begin_at_once_at_most_one_stays(demo, tmp_path, monkeypatch):
     """As from two machines: each with a lock folder of its own, and none of the claims of a process here."""
     monkeypatch.setattr(Owner, "gone", property(lambda owner: False))
     monkeypatch.setattr(Owner, "is_this", property(lambda owner: False))
@@ -182,9 +173,7 @@ async def test_of_two_that_begin_at_once_at_most_one_stays(
         assert await client.list_entries(leader, owner_namespace("small")) == []
 
 
-async def test_a_lease_is_given_back_here_even_when_the_cluster_is_gone(
-    demo: DemoCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_lease_is_given_back_here_even_when_the_cluster_is_gone(demo, tmp_path, monkeypatch):
     monkeypatch.setattr(lease_module, "_RELEASE_PATIENCE_S", 0.1)
     async with watched_client(demo.urls) as (client, watch):
         mine = await Lease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
@@ -196,7 +185,7 @@ async def test_a_lease_is_given_back_here_even_when_the_cluster_is_gone(
         await client.delete_namespace(leader, owner_namespace("small"))
 
 
-def test_an_owner_is_known_by_its_process_and_not_by_its_pid_alone() -> None:
+def test_an_owner_is_known_by_its_process_and_not_by_its_pid_alone():
     me = Owner.this_program()
     assert me.here
     assert me.is_this
@@ -213,7 +202,7 @@ def test_an_owner_is_known_by_its_process_and_not_by_its_pid_alone() -> None:
 
 
 @given(st.text(max_size=50) | st.dictionaries(st.text(max_size=5), st.integers() | st.text()).map(json.dumps))
-def test_any_text_is_an_owner_or_none(text: str) -> None:
+def test_any_text_is_an_owner_or_none(text):
     assert Owner.parse(text) is None
 
 
@@ -222,7 +211,7 @@ def test_any_text_is_an_owner_or_none(text: str) -> None:
         {name: st.text(max_size=9) | st.integers() | st.none() for name in ("user", "host", "pid", "started", "since")}
     )
 )
-def test_an_owner_of_any_values_can_be_shown(item: dict[str, object]) -> None:
+def test_an_owner_of_any_values_can_be_shown(item):
     owner = Owner.parse(json.dumps(item))
     if owner is not None:
         assert str(owner).isprintable()

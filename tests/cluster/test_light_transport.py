@@ -1,10 +1,7 @@
 """The observer's HTTP transport against real sockets: kept connections, all ways to end a body, and broken answers."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
-from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 
 import httpx
@@ -22,7 +19,7 @@ WHOLE = OK + b"Content-Length: 2\r\n\r\nhi"
 class Server:
     """Answers each request with the next of these texts, and closes the connection after those in `closing`."""
 
-    def __init__(self, *answers: bytes, closing: Sequence[int] = ()) -> None:
+    def __init__(self, *answers, closing=()):
         self._answers = list(answers)
         self._closing = closing
         self.connections = 0
@@ -30,7 +27,7 @@ class Server:
         """Connections that are over, on whichever side."""
         self.requests: list[bytes] = []
 
-    async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def serve(self, reader, writer):
         self.connections += 1
         try:
             while head := await reader.readuntil(b"\r\n\r\n"):
@@ -48,7 +45,7 @@ class Server:
 
 
 @asynccontextmanager
-async def asking(server: Server, host: str = "127.0.0.1") -> AsyncIterator[tuple[LightTransport, httpx.Request]]:
+async def asking(server, host="127.0.0.1"):
     listening = await asyncio.start_server(server.serve, host, 0)
     port = listening.sockets[0].getsockname()[1]
     transport = LightTransport(plain_context())
@@ -60,13 +57,13 @@ async def asking(server: Server, host: str = "127.0.0.1") -> AsyncIterator[tuple
         listening.close()
 
 
-async def body_of(transport: LightTransport, request: httpx.Request) -> bytes:
+async def body_of(transport, request):
     response = await transport.handle_async_request(request)
     assert response.status_code == 200
     return b"".join(response.iter_raw())
 
 
-async def test_a_connection_is_kept_and_replaced_when_the_server_closes_it() -> None:
+async def test_a_connection_is_kept_and_replaced_when_the_server_closes_it():
     chunked = OK + b"Transfer-Encoding: chunked\r\n\r\n1\r\nh\r\n1\r\ni\r\n0\r\n\r\n"
     closing = OK + b"Content-Length: 2\r\nConnection: close\r\n\r\nhi"
     interim = b"HTTP/1.1 103 Early Hints\r\nLink: x\r\n\r\n" + WHOLE
@@ -77,7 +74,7 @@ async def test_a_connection_is_kept_and_replaced_when_the_server_closes_it() -> 
     assert server.requests[0].startswith(b"GET /health/ready?a=b%20c HTTP/1.1\r\nHost: 127.0.0.1:")
 
 
-async def test_requests_at_one_time_have_connections_of_their_own() -> None:
+async def test_requests_at_one_time_have_connections_of_their_own():
     server = Server(*[WHOLE] * 8)
     async with asking(server) as (transport, request):
         for _ in range(2):
@@ -85,7 +82,7 @@ async def test_requests_at_one_time_have_connections_of_their_own() -> None:
     assert server.connections == 4
 
 
-async def test_the_answer_to_a_request_that_was_given_up_is_not_taken_for_the_next_ones() -> None:
+async def test_the_answer_to_a_request_that_was_given_up_is_not_taken_for_the_next_ones():
     server = Server(b"", OK + b"Content-Length: 3\r\n\r\nnew")
     async with asking(server) as (transport, request):
         given_up = asyncio.create_task(body_of(transport, request))
@@ -109,7 +106,7 @@ async def test_the_answer_to_a_request_that_was_given_up_is_not_taken_for_the_ne
         ),
     ],
 )
-async def test_a_broken_answer_is_an_error_of_httpx(answer: bytes, error: type[Exception], words: str) -> None:
+async def test_a_broken_answer_is_an_error_of_httpx(answer, error, words):
     async with asking(Server(answer, closing=(0,))) as (transport, request):
         with pytest.raises(error, match=words):
             await transport.handle_async_request(request)
@@ -128,7 +125,7 @@ async def test_a_broken_answer_is_an_error_of_httpx(answer: bytes, error: type[E
     ],
     ids=["header", "headers", "interim answers", "chunk", "tiny chunks", "trailers", "trailer"],
 )
-async def test_what_is_not_body_is_bounded_too(begin: bytes, more: bytes) -> None:
+async def test_what_is_not_body_is_bounded_too(begin, more):
     """Endless trailers took 580 MB within a poll's deadline, and held up the polls of the other nodes."""
     server = Server(begin + more * (2 * FRAME_BYTES // len(more)))
     async with asking(server) as (transport, request), asyncio.timeout(DEADLINE_S):
@@ -137,7 +134,7 @@ async def test_what_is_not_body_is_bounded_too(begin: bytes, more: bytes) -> Non
         await until(lambda: server.ended, "the connection is closed")
 
 
-async def test_a_connection_with_more_answers_than_requests_is_closed() -> None:
+async def test_a_connection_with_more_answers_than_requests_is_closed():
     server = Server(WHOLE + WHOLE, WHOLE)
     async with asking(server) as (transport, request):
         assert await body_of(transport, request) == b"hi"
@@ -146,7 +143,7 @@ async def test_a_connection_with_more_answers_than_requests_is_closed() -> None:
     assert server.connections == 2
 
 
-async def test_an_attempt_to_connect_that_is_given_up_leaves_no_connection() -> None:
+async def test_an_attempt_to_connect_that_is_given_up_leaves_no_connection():
     """The node accepts the connection, but says nothing in TLS."""
     server = Server()
     async with asking(server) as (transport, request):
@@ -156,7 +153,7 @@ async def test_an_attempt_to_connect_that_is_given_up_leaves_no_connection() -> 
         await until(lambda: server.ended == server.connections, "it is closed")
 
 
-async def test_a_silent_address_of_a_node_is_passed_over_next_time(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_silent_address_of_a_node_is_passed_over_next_time(monkeypatch):
     """Also while another node, which is down, is asked in turn with it."""
     with socket.create_server(("127.0.0.2", 0), backlog=0) as full, socket.socket() as first, socket.socket() as second:
         for waiting in (first, second):  # the kernel ignores further ones
@@ -180,7 +177,7 @@ async def test_a_silent_address_of_a_node_is_passed_over_next_time(monkeypatch: 
         listening.close()
 
 
-async def test_an_ipv6_address_is_asked_under_its_name() -> None:
+async def test_an_ipv6_address_is_asked_under_its_name():
     if not socket.has_dualstack_ipv6():
         pytest.skip("this machine has no IPv6")
     server = Server(WHOLE)
@@ -189,20 +186,20 @@ async def test_an_ipv6_address_is_asked_under_its_name() -> None:
     assert f"\r\nHost: [::1]:{request.url.port}\r\n".encode() in server.requests[0]
 
 
-async def test_a_body_is_read_little_further_than_its_bound() -> None:
+async def test_a_body_is_read_little_further_than_its_bound():
     endless = OK + b"Content-Length: 99999999\r\n\r\n" + b"x" * (3 * MOST_BYTES)
     async with asking(Server(endless)) as (transport, request):
         assert MOST_BYTES < len(await body_of(transport, request)) < 2 * MOST_BYTES
 
 
-async def test_no_header_can_add_another() -> None:
+async def test_no_header_can_add_another():
     async with asking(Server()) as (transport, request):
         request.headers["X-Api-Key"] = "a\r\nX-Other: b"
         with pytest.raises(httpx.LocalProtocolError):
             await transport.handle_async_request(request)
 
 
-async def test_a_port_where_nobody_listens_is_a_refused_connection() -> None:
+async def test_a_port_where_nobody_listens_is_a_refused_connection():
     async with asking(Server()) as (transport, request):
         pass
     with pytest.raises(httpx.ConnectError) as caught:

@@ -1,10 +1,7 @@
 """Polling: on time, one at a time, over one connection, and right about whatever comes back."""
 
-from __future__ import annotations
-
 import asyncio
 import json
-from collections.abc import Callable
 from itertools import accumulate, cycle, islice, pairwise
 from pathlib import Path
 from random import Random
@@ -19,7 +16,6 @@ from confman_tui.cluster.detection import find_system
 from confman_tui.cluster.polling import Poller, _NodePoller, parse_answer
 from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
 from confman_tui.core.clock import now
-from confman_tui.demo.supervisor import DemoCluster
 from tests.support.odd_servers import OddServer, answering, free_port, http, serving
 from tests.support.polls import poll_once
 from tests.support.stepped_loop import run_stepped
@@ -34,16 +30,16 @@ READY = {
 }
 
 
-def body_with(**cluster: Any) -> bytes:
+def body_with(**cluster):
     return json.dumps({**READY, "cluster": {"role": "follower", "leader": None, "term": 1, **cluster}}).encode()
 
 
-def parse(status: int, body: bytes) -> Poll:
+def parse(status, body):
     return parse_answer(NODE, 1.0, 1.5, status, body)
 
 
 @pytest.mark.parametrize("name", ["answers", "answers_no_quorum"])
-def test_the_recorded_answers_are_understood(name: str) -> None:
+def test_the_recorded_answers_are_understood(name):
     recorded = json.loads((Path(__file__).parent.parent / "data" / f"{name}.json").read_text())
     cases = [case for case in recorded["cases"] if case["case"].startswith("ready") and case["method"] == "GET"]
     assert cases
@@ -59,7 +55,7 @@ def test_the_recorded_answers_are_understood(name: str) -> None:
 
 
 @pytest.mark.parametrize("leader", ["http://127.0.0.1:6200", "http://127.0.0.1:6200/", "HTTP://127.0.0.1:6200//"])
-def test_a_leaders_address_is_the_same_with_and_without_a_slash(leader: str) -> None:
+def test_a_leaders_address_is_the_same_with_and_without_a_slash(leader):
     assert parse(200, body_with(leader=leader)).leader == "http://127.0.0.1:6200"
 
 
@@ -88,13 +84,13 @@ def test_a_leaders_address_is_the_same_with_and_without_a_slash(leader: str) -> 
         (200, body_with(role="leader", leader=None), PollKind.ANSWER),
     ],
 )
-def test_wrong_answers_and_foreign_ones_are_distinguished(status: int, body: bytes, kind: PollKind) -> None:
+def test_wrong_answers_and_foreign_ones_are_distinguished(status, body, kind):
     poll = parse(status, body)
     assert poll.kind is kind
     assert bool(poll.detail) == (kind is not PollKind.ANSWER)
 
 
-def test_a_foreign_answer_is_shown_as_plain_text() -> None:
+def test_a_foreign_answer_is_shown_as_plain_text():
     hostile = "\x1b[2J[red]" + "\u202e" + "x" * 5000
     detail = parse(200, hostile.encode()).detail
     assert detail.isprintable()
@@ -114,14 +110,14 @@ CLUSTERS = st.fixed_dictionaries({}, optional={"role": JSON, "leader": JSON, "te
 @given(st.integers(100, 599), st.binary(max_size=200) | JSON.map(lambda one: json.dumps(one).encode()))
 @example(200, b'{"cluster":{"role":"leader","term":9' + b"9" * 5000 + b"}}")
 @example(200, b"[" * 100_000)
-def test_any_bytes_give_a_poll(status: int, body: bytes) -> None:
+def test_any_bytes_give_a_poll(status, body):
     poll = parse(status, body)
     assert (poll.node, poll.sent, poll.answered) == (NODE, 1.0, 1.5)
     assert poll.detail.isprintable()
 
 
 @given(st.sampled_from([200, 503]), CLUSTERS)
-def test_any_cluster_section_gives_a_poll_that_can_be_trusted(status: int, cluster: dict[str, Any]) -> None:
+def test_any_cluster_section_gives_a_poll_that_can_be_trusted(status, cluster):
     poll = parse(status, json.dumps({"cluster": cluster}).encode())
     assert poll.detail.isprintable()
     if poll.kind is PollKind.ANSWER:
@@ -130,32 +126,32 @@ def test_any_cluster_section_gives_a_poll_that_can_be_trusted(status: int, clust
         assert 0 <= poll.term < 2**63
 
 
-async def one_poll(url: str, deadline_s: float = DEADLINE_S) -> Poll:
+async def one_poll(url, deadline_s=DEADLINE_S):
     (poll,) = await poll_once((url,), deadline_s=deadline_s)
     return poll
 
 
-async def test_a_port_without_a_listener_is_refused() -> None:
+async def test_a_port_without_a_listener_is_refused():
     for host in ("127.0.0.1", "localhost"):
         poll = await one_poll(f"http://{host}:{free_port()}")
         assert (poll.kind, poll.detail) == (PollKind.REFUSED, "connection refused")
 
 
-async def test_a_name_that_does_not_resolve_is_an_error_in_words() -> None:
+async def test_a_name_that_does_not_resolve_is_an_error_in_words():
     poll = await one_poll("http://nowhere.invalid:6100")
     assert poll.kind is PollKind.ERROR
     assert "resolve" in poll.detail
 
 
-async def test_a_listener_that_hangs_up_is_reset() -> None:
-    async def hang_up(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def test_a_listener_that_hangs_up_is_reset():
+    async def hang_up(reader, writer):
         await reader.readuntil(b"\r\n\r\n")
 
-    async def abort(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def abort(reader, writer):
         await reader.readuntil(b"\r\n\r\n")
         writer.transport.abort()
 
-    async def cut_short(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def cut_short(reader, writer):
         await reader.readuntil(b"\r\n\r\n")
         writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{")
 
@@ -164,14 +160,14 @@ async def test_a_listener_that_hangs_up_is_reset() -> None:
             assert (await one_poll(server.url)).kind is PollKind.RESET
 
 
-async def test_garbage_is_not_confman() -> None:
+async def test_garbage_is_not_confman():
     for garbage in (b"SSH-2.0-OpenSSH_9.6\r\n\r\n", b"\x00\x01\x02\r\n\r\n", http(200, "hello"), http(401)):
         async with answering(garbage) as server:
             assert (await one_poll(server.url)).kind is PollKind.NOT_CONFMAN
 
 
-async def test_an_endless_answer_ends_at_the_deadline_or_at_its_size() -> None:
-    async def drip(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def test_an_endless_answer_ends_at_the_deadline_or_at_its_size():
+    async def drip(reader, writer):
         await reader.readuntil(b"\r\n\r\n")
         writer.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
         while True:
@@ -179,7 +175,7 @@ async def test_an_endless_answer_ends_at_the_deadline_or_at_its_size() -> None:
             await writer.drain()
             await asyncio.sleep(0.01)
 
-    async def flood(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def flood(reader, writer):
         await reader.readuntil(b"\r\n\r\n")
         writer.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
         while True:
@@ -197,33 +193,33 @@ async def test_an_endless_answer_ends_at_the_deadline_or_at_its_size() -> None:
 class Polls(list[Poll]):
     """Collects polls and lets a test wait for a condition on them."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         super().__init__()
         self._news = asyncio.Event()
 
-    def take(self, poll: Poll) -> None:
+    def take(self, poll):
         self.append(poll)
         self._news.set()
 
-    async def until(self, condition: Callable[[Polls], bool], deadline_s: float = DEADLINE_S) -> None:
+    async def until(self, condition, deadline_s=DEADLINE_S):
         async with asyncio.timeout(deadline_s):
             while not condition(self):
                 self._news.clear()
                 await self._news.wait()
 
 
-def test_polls_keep_to_the_schedule_over_one_connection() -> None:
+def test_polls_keep_to_the_schedule_over_one_connection():
     """On a grid: what one answer takes is not handed on to the next polls, and a slot that passes is left out."""
     answers_s = cycle([0.0, 0.02, 0.07, 0.03, 0.18])
     slots_on = (1, 1, 2, 1, 4)
 
-    async def slow(server: OddServer, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def slow(server, reader, writer):
         while True:
             await server.read_request(reader)
             await asyncio.sleep(next(answers_s))
             writer.write(http(200, json.dumps(READY)))
 
-    async def polled() -> None:
+    async def polled():
         async with serving(lambda reader, writer: slow(server, reader, writer)) as server:
             loop, polls = asyncio.get_running_loop(), Polls()
             begun = loop.time()
@@ -241,8 +237,8 @@ def test_polls_keep_to_the_schedule_over_one_connection() -> None:
     run_stepped(polled())
 
 
-def test_an_answer_that_does_not_come_is_given_up_after_390_ms() -> None:
-    async def polled() -> None:
+def test_an_answer_that_does_not_come_is_given_up_after_390_ms():
+    async def polled():
         async with answering(lambda _: None) as silent:
             loop, polls = asyncio.get_running_loop(), Polls()
             poller = Poller((silent.url,), polls.take, poll_s=0.1, clock=loop.time)
@@ -255,11 +251,11 @@ def test_an_answer_that_does_not_come_is_given_up_after_390_ms() -> None:
     run_stepped(polled())
 
 
-def test_polls_of_a_silent_node_never_pile_up_and_leave_the_others_alone() -> None:
+def test_polls_of_a_silent_node_never_pile_up_and_leave_the_others_alone():
     run_stepped(one_silent_one_well())
 
 
-async def one_silent_one_well() -> None:
+async def one_silent_one_well():
     async with answering(lambda _: None) as silent, answering(http(200, json.dumps(READY))) as well:
         polls = Polls()
         poller = Poller((silent.url, well.url), polls.take, poll_s=0.05, deadline_s=0.2)
@@ -277,10 +273,10 @@ async def one_silent_one_well() -> None:
 
 
 @pytest.mark.heavy
-async def test_a_poll_given_up_in_the_moment_of_its_answer_leaves_the_next_ones_a_connection() -> None:
+async def test_a_poll_given_up_in_the_moment_of_its_answer_leaves_the_next_ones_a_connection():
     chance = Random(1)
 
-    async def late(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def late(reader, writer):
         while True:
             await server.read_request(reader)
             await asyncio.sleep(chance.uniform(0.0, 0.01))
@@ -303,8 +299,8 @@ async def test_a_poll_given_up_in_the_moment_of_its_answer_leaves_the_next_ones_
         assert hasty > 100
 
 
-async def test_a_node_that_closes_idle_connections_is_asked_again_at_once() -> None:
-    async def once(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def test_a_node_that_closes_idle_connections_is_asked_again_at_once():
+    async def once(reader, writer):
         await server.read_request(reader)
         writer.write(http(200, json.dumps(READY)))
         await writer.drain()
@@ -320,14 +316,14 @@ async def test_a_node_that_closes_idle_connections_is_asked_again_at_once() -> N
         assert {poll.kind for poll in polls} == {PollKind.ANSWER}
 
 
-async def test_a_wall_of_failures_does_not_end_the_poller() -> None:
+async def test_a_wall_of_failures_does_not_end_the_poller():
     port = free_port()
     polls = Polls()
     poller = Poller((f"http://127.0.0.1:{port}",), polls.take, poll_s=0.02)
     poller.start()
     await polls.until(lambda seen: len(seen) >= 3)
 
-    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def serve(reader, writer):
         while True:
             await server.read_request(reader)
             writer.write(http(200, json.dumps(READY)))
@@ -343,13 +339,13 @@ async def test_a_wall_of_failures_does_not_end_the_poller() -> None:
     assert PollKind.RESET not in kinds
 
 
-async def test_a_failing_listener_is_reported_and_polling_continues() -> None:
+async def test_a_failing_listener_is_reported_and_polling_continues():
     complaints: list[dict[str, Any]] = []
     asyncio.get_running_loop().set_exception_handler(lambda _, context: complaints.append(context))
     async with answering(http(200, json.dumps(READY))) as server:
         polls = Polls()
 
-        def fail_once(poll: Poll) -> None:
+        def fail_once(poll):
             polls.take(poll)
             if len(polls) == 1:
                 raise ZeroDivisionError
@@ -361,7 +357,7 @@ async def test_a_failing_listener_is_reported_and_polling_continues() -> None:
     assert [type(one["exception"]) for one in complaints] == [ZeroDivisionError]
 
 
-async def test_stop_is_final_and_start_is_idempotent() -> None:
+async def test_stop_is_final_and_start_is_idempotent():
     async with answering(http(200, json.dumps(READY))) as server:
         polls = Polls()
         poller = Poller((server.url,), polls.take, poll_s=0.01, deadline_s=DEADLINE_S)
@@ -374,7 +370,7 @@ async def test_stop_is_final_and_start_is_idempotent() -> None:
 
 
 @pytest.mark.heavy
-async def test_real_faults_show_in_the_first_poll_after_them(mortal: DemoCluster) -> None:
+async def test_real_faults_show_in_the_first_poll_after_them(mortal):
     """So a killed node shows within an interval, and a paused one within that and the deadline of a poll."""
     async with Watch(mortal.urls, poll_s=0.1) as watch:
         await watch.until(lambda: {watch.state(node) for node in mortal.urls} == {NodeState.LEADER, NodeState.FOLLOWER})
@@ -409,7 +405,7 @@ async def test_real_faults_show_in_the_first_poll_after_them(mortal: DemoCluster
 
 
 @pytest.mark.heavy
-async def test_an_isolated_leader_shows_as_stale_and_the_next_one_leads(mortal: DemoCluster) -> None:
+async def test_an_isolated_leader_shows_as_stale_and_the_next_one_leads(mortal):
     async with Watch(mortal.urls, poll_s=0.05) as watch:
         everyone = {NodeState.LEADER, NodeState.FOLLOWER}
         await watch.until(lambda: {watch.state(node) for node in mortal.urls} == everyone)

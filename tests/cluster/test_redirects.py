@@ -1,7 +1,5 @@
 """Which configured node a ``Location`` means, and what of it is shown."""
 
-from __future__ import annotations
-
 from urllib.parse import urlsplit
 
 import pytest
@@ -37,7 +35,7 @@ ASKED = "http://127.0.0.1:6200/api/v1/namespaces/a/config/b"
         ("  http://127.0.0.1:6100/ ", NODES[0]),
     ],
 )
-def test_a_location_means_a_configured_node(location: str, node: str) -> None:
+def test_a_location_means_a_configured_node(location, node):
     assert target_of(location, ASKED, NODES) == node
 
 
@@ -81,11 +79,11 @@ def test_a_location_means_a_configured_node(location: str, node: str) -> None:
         "http://127.0.0.1:6100/" + "x" * 5000,
     ],
 )
-def test_any_other_location_means_none(location: str) -> None:
+def test_any_other_location_means_none(location):
     assert target_of(location, ASKED, NODES) is None
 
 
-def test_a_name_of_the_loopback_means_the_only_node_there_at_that_port() -> None:
+def test_a_name_of_the_loopback_means_the_only_node_there_at_that_port():
     assert target_of("http://127.0.0.1:1/", "http://localhost:1", ("http://localhost:1",)) == "http://localhost:1"
     both = ("http://127.0.0.1:1", "http://[::1]:1")
     assert target_of("http://localhost:1/", both[0], both) is None
@@ -93,7 +91,7 @@ def test_a_name_of_the_loopback_means_the_only_node_there_at_that_port() -> None
     assert target_of("https://127.0.0.1:1/", "http://localhost:1", ("http://localhost:1",)) is None
 
 
-def test_a_name_that_nodes_use_means_the_configured_node_alone() -> None:
+def test_a_name_that_nodes_use_means_the_configured_node_alone():
     others = {"http://conf-2.internal:8080": NODES[1], "http://gone.internal:8080": "http://not-configured:1"}
     assert target_of("http://conf-2.internal:8080/a?b", ASKED, NODES, others) == NODES[1]
     assert target_of("http://user@conf-2.internal:8080/a", ASKED, NODES, others) is None
@@ -113,7 +111,7 @@ def test_a_name_that_nodes_use_means_the_configured_node_alone() -> None:
         ("\x00\x1b", "unreadable text"),
     ],
 )
-def test_a_location_is_shown_without_what_must_not_be_shown(location: str, shown: str) -> None:
+def test_a_location_is_shown_without_what_must_not_be_shown(location, shown):
     assert cleaned(location) == shown
 
 
@@ -134,7 +132,7 @@ _LOCATIONS = st.one_of(
 
 
 @given(_LOCATIONS)
-def test_a_target_is_a_node_which_the_standard_library_reads_in_the_location_too(location: str) -> None:
+def test_a_target_is_a_node_which_the_standard_library_reads_in_the_location_too(location):
     node = target_of(location, ASKED, NODES)
     assert node is None or node in NODES
     if node is None:
@@ -149,7 +147,7 @@ def test_a_target_is_a_node_which_the_standard_library_reads_in_the_location_too
 
 
 @given(st.one_of(st.text(), _LOCATIONS))
-def test_the_shown_location_is_short_printable_ascii_without_query_and_user(location: str) -> None:
+def test_the_shown_location_is_short_printable_ascii_without_query_and_user(location):
     shown = cleaned(location)
     assert 0 < len(shown) <= 80
     assert shown.isascii()

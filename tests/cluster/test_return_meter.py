@@ -1,7 +1,5 @@
 """What follows the end of a fault, in made-up time."""
 
-from __future__ import annotations
-
 import pytest
 
 from confman_tui.cluster.elections import Election, Fault, FaultKind
@@ -22,7 +20,7 @@ KEY = "register"
 class Story:
     """A cluster led by B with 50 writes a second, in which A is resumed at `AT`."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.writes = WriteStream()
         self.meter = ReturnMeter(self.writes)
         self.machine = ViewMachine(NODES)
@@ -35,21 +33,21 @@ class Story:
         for node in (B, C):
             self.poll(node, AT - 3, "leader" if node == B else "follower", B, 2)
 
-    def poll(self, node: str, sent: float, role: str, leader: str | None, term: int, took: float = FAST) -> None:
+    def poll(self, node, sent, role, leader, term, took=FAST):
         poll = answer(node, sent, role, leader, term, took=took)
         self.machine.apply(poll)
         self.meter.polled(poll, self.machine.view(poll.answered))
 
-    def resume(self) -> None:
+    def resume(self):
         self.meter.fault(Fault(FaultKind.RESUME, A, AT, "schedule"))
 
-    def write(self, value: int, start: float) -> None:
+    def write(self, value, start):
         self.meter.operation(RegisterWrite(KEY, value, start, start + 0.01, B, WriteOutcome.ACKNOWLEDGED))
 
-    def read(self, value: int, start: float, node: str = A) -> None:
+    def read(self, value, start, node=A):
         self.meter.operation(RegisterRead(KEY, node, node, start, start + 0.002, ReadOutcome.OK, value))
 
-    def run(self, until: float, slow: tuple[float, float] = (0.0, 0.0), share: float = 0.5) -> None:
+    def run(self, until, slow=(0.0, 0.0), share=0.5):
         """Writes go on, fewer of them in one stretch; they began 20 s before the return."""
         while self.at < until:
             self.at += 0.02
@@ -60,11 +58,11 @@ class Story:
             if self.number % 10 == 0 and self.at > AT:
                 self.tick(self.at)
 
-    def tick(self, now: float) -> None:
+    def tick(self, now):
         self.writes.drain(now)
         self.returned += self.meter.tick(now)
 
-    def caught_up(self) -> None:
+    def caught_up(self):
         """The usual return: each step 50 ms after the one before."""
         self.resume()
         self.poll(A, AT + 0.05, "follower", None, 1)
@@ -74,7 +72,7 @@ class Story:
         self.read(1, AT + 0.15)
 
 
-def test_each_step_is_the_moment_at_which_it_was_shown() -> None:
+def test_each_step_is_the_moment_at_which_it_was_shown():
     story = Story()
     story.caught_up()
     story.run(AT + 0.4)
@@ -90,7 +88,7 @@ def test_each_step_is_the_moment_at_which_it_was_shown() -> None:
     assert (costs.over, costs.cost, costs.dip_s, costs.writes_failed, costs.election_s) == (True, False, 0.0, 0, None)
 
 
-def test_a_poll_sent_before_the_end_of_the_fault_only_shows_that_the_node_answers() -> None:
+def test_a_poll_sent_before_the_end_of_the_fault_only_shows_that_the_node_answers():
     story = Story()
     story.resume()
     story.poll(A, AT - 0.3, "leader", A, 1, took=0.305)
@@ -111,7 +109,7 @@ def test_a_poll_sent_before_the_end_of_the_fault_only_shows_that_the_node_answer
     assert steps.caught_up_s == pytest.approx(3.202)
 
 
-def test_a_node_that_follows_and_refuses_reads_has_not_caught_up() -> None:
+def test_a_node_that_follows_and_refuses_reads_has_not_caught_up():
     story = Story()
     story.resume()
     story.poll(A, AT + 0.1, "follower", B, 2)
@@ -132,7 +130,7 @@ def test_a_node_that_follows_and_refuses_reads_has_not_caught_up() -> None:
     assert story.returned[0].answers_s == pytest.approx(0.1 + FAST)
 
 
-def test_a_read_shows_that_a_node_answers_before_a_poll_does() -> None:
+def test_a_read_shows_that_a_node_answers_before_a_poll_does():
     story = Story()
     story.resume()
     story.read(0, AT - 0.001)
@@ -144,7 +142,7 @@ def test_a_read_shows_that_a_node_answers_before_a_poll_does() -> None:
 
 
 @pytest.mark.parametrize(("slow", "share"), [((AT + 0.2, AT + 0.7), 0.0), ((AT + 0.5, AT + 2.0), 0.5)])
-def test_a_dip_is_as_long_and_as_deep_as_it_was(slow: tuple[float, float], share: float) -> None:
+def test_a_dip_is_as_long_and_as_deep_as_it_was(slow, share):
     story = Story()
     story.caught_up()
     story.run(AT + 6.0, slow, share)
@@ -154,7 +152,7 @@ def test_a_dip_is_as_long_and_as_deep_as_it_was(slow: tuple[float, float], share
     assert cost.writes_missed == pytest.approx(50 * (1 - share) * (slow[1] - slow[0]), abs=6)
 
 
-def test_a_dip_that_lasts_is_waited_for() -> None:
+def test_a_dip_that_lasts_is_waited_for():
     story = Story()
     story.caught_up()
     story.run(AT + 4.0, (AT + 1.0, AT + 5.0))
@@ -163,7 +161,7 @@ def test_a_dip_that_lasts_is_waited_for() -> None:
     assert story.returned[-1].dip_s == pytest.approx(4.0, abs=0.11)
 
 
-def test_no_dip_is_reported_without_a_steady_load_before() -> None:
+def test_no_dip_is_reported_without_a_steady_load_before():
     story = Story()
     story.meter.load_changed(AT - 0.5)
     story.caught_up()
@@ -172,11 +170,11 @@ def test_no_dip_is_reported_without_a_steady_load_before() -> None:
     assert story.returned[-1].dip_s is None
 
 
-def lost(origin: float, fault: Fault | None, first_write_s: float | None) -> Election:
+def lost(origin, fault, first_write_s):
     return Election(origin, fault, B, C, 2, 3, 1, 0.0, None, None, None, None, first_write_s, None, 0.05, 0.0)
 
 
-def test_an_election_that_no_other_fault_explains_is_the_returns() -> None:
+def test_an_election_that_no_other_fault_explains_is_the_returns():
     story = Story()
     story.caught_up()
     story.meter.election(lost(AT + 1.2, None, None), over=False)
@@ -190,7 +188,7 @@ def test_an_election_that_no_other_fault_explains_is_the_returns() -> None:
     assert story.returned[-1].new_leader == C
 
 
-def test_the_next_fault_ends_what_a_return_may_have_cost() -> None:
+def test_the_next_fault_ends_what_a_return_may_have_cost():
     story = Story()
     story.caught_up()
     story.run(AT + 0.5)
@@ -204,7 +202,7 @@ def test_the_next_fault_ends_what_a_return_may_have_cost() -> None:
     assert (cost.over, cost.writes_failed, cost.election_s) == (True, 1, None)
 
 
-def test_a_node_that_never_answers_is_given_up() -> None:
+def test_a_node_that_never_answers_is_given_up():
     story = Story()
     story.resume()
     story.tick(AT + STEPS_LIMIT_S - 1)

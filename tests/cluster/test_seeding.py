@@ -1,22 +1,16 @@
 """Seeding, resetting, cleaning: on a real cluster, through a real election."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os
 import re
-from pathlib import Path
 
 import pytest
 
 from confman_tui.cluster import key_registry, removal, seeding
-from confman_tui.cluster.api import Entry
-from confman_tui.cluster.client import ConfmanClient
 from confman_tui.cluster.leader_requests import LeaderRequests, StoppedError
 from confman_tui.cluster.seeded_values import seeded_value
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.settings.tiers import PROBE_NAMESPACE, TIERS, Tier, namespaces_of
 from tests.support.keys import READER
 from tests.support.stepped_loop import run_stepped
@@ -27,21 +21,21 @@ SMALL = TIERS["small"]
 
 
 @pytest.fixture
-def go_on() -> asyncio.Event:
+def go_on():
     """Never set: nobody stops."""
     return asyncio.Event()
 
 
-def ignore(done: int, total: int) -> None:
+def ignore(done, total):
     """Progress that nobody looks at."""
 
 
-async def contents(client: ConfmanClient, node: str, names: tuple[str, ...]) -> dict[tuple[str, str], str]:
+async def contents(client, node, names):
     return {(name, entry.key): entry.value for name in names for entry in await client.list_entries(node, name)}
 
 
 @pytest.mark.parametrize("size", [0, 1, 2, 3, 4, 1023, 1024, 65536])
-def test_a_seeded_value_has_exactly_its_length_and_follows_from_its_key(size: int) -> None:
+def test_a_seeded_value_has_exactly_its_length_and_follows_from_its_key(size):
     text = seeded_value("bench-a", "key-1", size)
     assert len(text.encode()) == size
     assert re.fullmatch(r"[A-Za-z0-9+/]*", text)
@@ -50,7 +44,7 @@ def test_a_seeded_value_has_exactly_its_length_and_follows_from_its_key(size: in
     assert size < 16 or seeded_value("bench-a", "key-2", size) != text
 
 
-async def test_seeding_cleaning_and_everything_between(demo: DemoCluster, go_on: asyncio.Event) -> None:
+async def test_seeding_cleaning_and_everything_between(demo, go_on):
     """One story, because each step is the next one's state."""
     async with watched_client(demo.urls) as (client, watch):
         leader = watch.leader()
@@ -94,7 +88,7 @@ async def test_seeding_cleaning_and_everything_between(demo: DemoCluster, go_on:
         assert await client.count_entries(leader) == before
 
 
-async def test_strays_without_a_namespace_are_removed_too(demo: DemoCluster, go_on: asyncio.Event) -> None:
+async def test_strays_without_a_namespace_are_removed_too(demo, go_on):
     async with watched_client(demo.urls) as (client, watch):
         leader = watch.leader()
         assert leader is not None
@@ -108,14 +102,12 @@ async def test_strays_without_a_namespace_are_removed_too(demo: DemoCluster, go_
         assert name not in [one.path for one in await client.list_namespaces(leader)]
 
 
-async def test_a_write_that_comes_after_its_namespace_went_is_removed_too(
-    demo: DemoCluster, go_on: asyncio.Event, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_write_that_comes_after_its_namespace_went_is_removed_too(demo, go_on, monkeypatch):
     async with watched_client(demo.urls) as (client, watch):
         name, late = "bench-large-003", asyncio.Event()
         listed = client.list_entries
 
-        async def list_then_write(node: str, namespace: str, **more: int) -> list[Entry]:
+        async def list_then_write(node, namespace, **more):
             entries = await listed(node, namespace, **more)
             if not entries and not late.is_set():
                 late.set()
@@ -130,7 +122,7 @@ async def test_a_write_that_comes_after_its_namespace_went_is_removed_too(
         assert await listed(leader, name) == []
 
 
-async def test_only_our_own_namespaces_are_ever_removed(demo: DemoCluster, go_on: asyncio.Event) -> None:
+async def test_only_our_own_namespaces_are_ever_removed(demo, go_on):
     async with watched_client(demo.urls) as (client, watch):
         for name in ("bench-mine", "bench-small-0", "production"):
             with pytest.raises(ValueError, match=name):
@@ -139,12 +131,12 @@ async def test_only_our_own_namespaces_are_ever_removed(demo: DemoCluster, go_on
                 await seeding.reset_to_seeded(client, watch.leader, (name,), (), 1024, ignore, go_on)
 
 
-async def test_seeding_can_be_stopped_and_returns_the_written_keys(demo: DemoCluster, go_on: asyncio.Event) -> None:
+async def test_seeding_can_be_stopped_and_returns_the_written_keys(demo, go_on):
     async with watched_client(demo.urls) as (client, watch):
         stop = asyncio.Event()
         tier = Tier("large", 2, 400)
 
-        def stop_soon(done: int, total: int) -> None:
+        def stop_soon(done, total):
             if done >= 20:
                 stop.set()
 
@@ -162,11 +154,11 @@ async def test_seeding_can_be_stopped_and_returns_the_written_keys(demo: DemoClu
 
 
 @pytest.mark.heavy
-async def test_seeding_and_cleaning_go_through_an_election(mortal: DemoCluster, go_on: asyncio.Event) -> None:
+async def test_seeding_and_cleaning_go_through_an_election(mortal, go_on):
     async with watched_client(mortal.urls) as (client, watch):
         killed: list[str] = []
 
-        def kill_at(done: int, total: int) -> None:
+        def kill_at(done, total):
             leader = watch.leader()
             if done == 30 and not killed and leader is not None:
                 killed.append(leader)
@@ -183,7 +175,7 @@ async def test_seeding_and_cleaning_go_through_an_election(mortal: DemoCluster, 
         mortal.restart(killed[0])
         await watch.until(lambda: watch.state(killed[0]).value == "follower")
 
-        def pause_at(done: int, total: int) -> None:
+        def pause_at(done, total):
             now_leading = watch.leader()
             if done == 3 and len(killed) == 1 and now_leading is not None:
                 killed.append(now_leading)
@@ -199,7 +191,7 @@ async def test_seeding_and_cleaning_go_through_an_election(mortal: DemoCluster, 
         assert await contents(client, leader, namespaces_of(SMALL)) == {}
 
 
-async def test_a_refused_key_ends_seeding_at_once(demo: DemoCluster, go_on: asyncio.Event) -> None:
+async def test_a_refused_key_ends_seeding_at_once(demo, go_on):
     async with watched_client(demo.urls, "wrong") as (client, watch):
         with pytest.raises(ClusterError, match="--api-key"):
             await seeding.seed(client, watch.leader, SMALL, 64, ignore, go_on)
@@ -208,8 +200,8 @@ async def test_a_refused_key_ends_seeding_at_once(demo: DemoCluster, go_on: asyn
             await seeding.seed(client, watch.leader, SMALL, 64, ignore, go_on)
 
 
-async def test_without_a_leader_patience_ends_with_a_sentence_and_a_stop_ends_it_at_once() -> None:
-    async def never(node: str) -> None:
+async def test_without_a_leader_patience_ends_with_a_sentence_and_a_stop_ends_it_at_once():
+    async def never(node):
         raise AssertionError(node)
 
     with pytest.raises(ClusterError, match="no leader is known"):
@@ -222,10 +214,10 @@ async def test_without_a_leader_patience_ends_with_a_sentence_and_a_stop_ends_it
         await asyncio.wait_for(waiting, DEADLINE_S)
 
 
-async def test_a_request_to_a_lost_leader_is_given_up_for_the_next_one() -> None:
+async def test_a_request_to_a_lost_leader_is_given_up_for_the_next_one():
     leader, asked = "old", list[str]()
 
-    async def ask(node: str) -> str:
+    async def ask(node):
         nonlocal leader
         asked.append(node)
         if node == "old":
@@ -237,10 +229,10 @@ async def test_a_request_to_a_lost_leader_is_given_up_for_the_next_one() -> None
     assert asked == ["old", "new"]
 
 
-async def test_work_is_bounded_and_its_first_error_ends_it() -> None:
+async def test_work_is_bounded_and_its_first_error_ends_it():
     running, most = 0, 0
 
-    async def work(item: int) -> None:
+    async def work(item):
         nonlocal running, most
         running += 1
         most = max(most, running)
@@ -260,11 +252,11 @@ async def test_work_is_bounded_and_its_first_error_ends_it() -> None:
     assert running == 0
 
 
-async def _append(to: list[int], item: int) -> None:
+async def _append(to, item):
     to.append(item)
 
 
-def test_a_registry_is_written_whole_and_read_back(tmp_path: Path) -> None:
+def test_a_registry_is_written_whole_and_read_back(tmp_path):
     path = tmp_path / "new" / "small-key-registry.json"
     keys = (("bench-small-000", "key-1"), ("bench-small-001", 'q"'))
     key_registry.write_registry(path, keys)
@@ -276,17 +268,17 @@ def test_a_registry_is_written_whole_and_read_back(tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() == 0, reason="root writes everywhere")
-def test_a_registry_in_a_read_only_folder_is_an_error(tmp_path: Path) -> None:
+def test_a_registry_in_a_read_only_folder_is_an_error(tmp_path):
     tmp_path.chmod(0o500)
     with pytest.raises(OSError, match="ermission"):
         key_registry.write_registry(tmp_path / "r.json", ())
 
 
-def test_a_failed_write_leaves_the_earlier_registry(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_failed_write_leaves_the_earlier_registry(tmp_path, monkeypatch):
     path = tmp_path / "r.json"
     key_registry.write_registry(path, (("a", "b"),))
 
-    def full(_: int) -> None:
+    def full(_):
         raise OSError(28, "No space left on device")
 
     monkeypatch.setattr(os, "fsync", full)
@@ -297,7 +289,7 @@ def test_a_failed_write_leaves_the_earlier_registry(tmp_path: Path, monkeypatch:
 
 
 @pytest.mark.parametrize("text", ["", "{", "{}", "3", "[1]", '[{"namespace": "a"}]', '[{"namespace": 1, "key": "k"}]'])
-def test_a_wrong_registry_is_a_usage_error(tmp_path: Path, text: str) -> None:
+def test_a_wrong_registry_is_a_usage_error(tmp_path, text):
     path = tmp_path / "r.json"
     path.write_text(text)
     with pytest.raises(UsageError, match="JSON"):
@@ -306,11 +298,11 @@ def test_a_wrong_registry_is_a_usage_error(tmp_path: Path, text: str) -> None:
         key_registry.read_registry(tmp_path / "absent.json")
 
 
-async def test_a_slow_leader_that_is_not_known_for_a_moment_is_waited_for() -> None:
+async def test_a_slow_leader_that_is_not_known_for_a_moment_is_waited_for():
     leader: str | None = "slow"
     asked: list[str] = []
 
-    async def ask(node: str) -> str:
+    async def ask(node):
         nonlocal leader
         asked.append(node)
         leader = None
@@ -322,8 +314,8 @@ async def test_a_slow_leader_that_is_not_known_for_a_moment_is_waited_for() -> N
     assert asked == ["slow"]
 
 
-async def test_a_leader_that_stays_unknown_is_given_up_when_the_time_is_over() -> None:
-    async def ask(node: str) -> None:
+async def test_a_leader_that_stays_unknown_is_given_up_when_the_time_is_over():
+    async def ask(node):
         await asyncio.Event().wait()
 
     known = iter(["silent"])

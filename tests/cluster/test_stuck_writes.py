@@ -1,14 +1,12 @@
 """Writes that hang at a follower long after others pass again are counted apart from the time without writes."""
 
-from __future__ import annotations
-
 from confman_tui.cluster.stuck_writes import SlowWrite, StuckWrites
 from tests.support import result_samples
 
 A, B = "http://127.0.0.1:1", "http://127.0.0.1:2"
 
 
-def test_writes_that_outlast_the_election_are_counted_once_they_have_ended() -> None:
+def test_writes_that_outlast_the_election_are_counted_once_they_have_ended():
     slow: list[SlowWrite] = []
     stuck = StuckWrites(slow)
     election = result_samples.election(origin=100.0, first_write_s=1.2)

@@ -1,7 +1,5 @@
 """What counts as a dip of the throughput, and what is chance."""
 
-from __future__ import annotations
-
 import random
 
 import pytest
@@ -15,7 +13,7 @@ pytestmark = pytest.mark.heavy
 AT = 1000.0
 
 
-def history(rate: float, seed: int, slower: float = 1.0) -> AckHistory:
+def history(rate, seed, slower=1.0):
     """Independent writes for 10 s before and after `AT`, fewer of them in the second after it."""
     draw, found, at = random.Random(seed), AckHistory(), AT - 10
     while at < AT + 10:
@@ -25,7 +23,7 @@ def history(rate: float, seed: int, slower: float = 1.0) -> AckHistory:
 
 
 @pytest.mark.parametrize("rate", [10.0, 30.0, 200.0])
-def test_chance_is_seldom_taken_for_a_dip_and_a_dip_seldom_for_chance(rate: float) -> None:
+def test_chance_is_seldom_taken_for_a_dip_and_a_dip_seldom_for_chance(rate):
     found = {}
     for slower in (1.0, 0.1):
         dips = 0

@@ -1,18 +1,15 @@
 """TLS: which certificates are taken, and what is said of those that are not."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os
 import ssl
-from pathlib import Path
 
 import pytest
 
 from confman_tui.cluster.api import UnreachableError
 from confman_tui.cluster.client import ConfmanClient
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import PollKind
 from confman_tui.cluster.tls import MACHINE_CAS, TlsOptions, context_for, make_context, needs_tls
 from confman_tui.cluster.write_outcome import WriteOutcome
 from confman_tui.core.errors import UsageError
@@ -29,44 +26,44 @@ READY = json.dumps(
 
 
 @pytest.fixture(scope="module")
-def authority(tmp_path_factory: pytest.TempPathFactory) -> Authority:
+def authority(tmp_path_factory):
     return Authority(tmp_path_factory.mktemp("ca"))
 
 
 class TlsServer(OddServer):
     """Answers every request as ready, over TLS."""
 
-    def __init__(self, context: ssl.SSLContext) -> None:
+    def __init__(self, context):
         super().__init__(self._ready)
         self._context = context
 
     @property
-    def url(self) -> str:
+    def url(self):
         return super().url.replace("http:", "https:")
 
-    async def _ready(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def _ready(self, reader, writer):
         while True:
             await self.read_request(reader)
             writer.write(http(200, READY))
 
-    async def start(self) -> None:
+    async def start(self):
         self._server = await asyncio.start_server(self._handle, "127.0.0.1", 0, ssl=self._context)
         self._port = self._server.sockets[0].getsockname()[1]
 
-    async def __aenter__(self) -> TlsServer:
+    async def __aenter__(self):
         await self.start()
         return self
 
-    async def __aexit__(self, *_: object) -> None:
+    async def __aexit__(self, *_):
         await self.stop()
 
 
-async def polled(url: str, tls: ssl.SSLContext) -> Poll:
+async def polled(url, tls):
     (poll,) = await poll_once((url,), deadline_s=DEADLINE_S, tls=tls)
     return poll
 
 
-async def test_a_good_certificate_is_taken(authority: Authority) -> None:
+async def test_a_good_certificate_is_taken(authority):
     async with TlsServer(authority.server_context()) as node:
         assert (await polled(node.url, authority.trusting)).kind is PollKind.ANSWER
         async with ConfmanClient(ADMIN, nodes=(node.url,), tls=authority.trusting) as client:
@@ -82,9 +79,7 @@ async def test_a_good_certificate_is_taken(authority: Authority) -> None:
         ("127.0.0.1", True, True, "its certificate has expired"),
     ],
 )
-async def test_a_certificate_that_does_not_fit_gets_no_key(
-    authority: Authority, host: str, expired: bool, known: bool, words: str
-) -> None:
+async def test_a_certificate_that_does_not_fit_gets_no_key(authority, host, expired, known, words):
     tls = authority.trusting if known else make_context(MACHINE_CAS)
     async with TlsServer(authority.server_context(host, expired=expired)) as node:
         poll = await polled(node.url, tls)
@@ -100,8 +95,8 @@ async def test_a_certificate_that_does_not_fit_gets_no_key(
         assert (await polled(node.url, insecure)).kind is PollKind.ANSWER
 
 
-async def test_a_server_without_tls_is_reported() -> None:
-    async def plain(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def test_a_server_without_tls_is_reported():
+    async def plain(reader, writer):
         await reader.read(1)
         writer.write(http(400))
         await writer.drain()
@@ -112,14 +107,14 @@ async def test_a_server_without_tls_is_reported() -> None:
         assert poll.detail.startswith("does not speak TLS")
 
 
-def test_only_https_nodes_make_the_program_read_certificates() -> None:
+def test_only_https_nodes_make_the_program_read_certificates():
     assert not needs_tls(("http://a:1",))
     assert needs_tls(("http://a:1", "https://a:2"))
     assert context_for(("http://a:1",), MACHINE_CAS).cert_store_stats()["x509"] == 0
     assert context_for(("https://a:1",), MACHINE_CAS).cert_store_stats()["x509"] > 50
 
 
-def test_the_file_named_stands_alone(authority: Authority, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_file_named_stands_alone(authority, monkeypatch):
     assert make_context(TlsOptions(str(authority.file))).cert_store_stats()["x509"] == 1
     monkeypatch.setenv("SSL_CERT_FILE", str(authority.file))
     assert make_context(MACHINE_CAS).cert_store_stats()["x509"] == 1
@@ -153,7 +148,7 @@ def test_a_file_of_cas_as_people_save_it(authority, tmp_path):
         ("-----BEGIN CERTIFICATE-----\nnonsense\n-----END CERTIFICATE-----\n", "holds no certificate in PEM"),
     ],
 )
-def test_a_file_that_holds_no_ca_is_wrong_usage(content: str | None, words: str, tmp_path: Path) -> None:
+def test_a_file_that_holds_no_ca_is_wrong_usage(content, words, tmp_path):
     file = tmp_path / "ca.pem"
     if content == "folder":
         file.mkdir()

@@ -1,31 +1,28 @@
 """The view of the cluster, precise for hand-made moments that mislead a naive reader."""
 
-from __future__ import annotations
-
-from collections.abc import Iterable
 from dataclasses import replace
 
 import pytest
 
 from confman_tui.cluster.redirects import target_of
-from confman_tui.cluster.states import Fact, FactKind, NodeState, Poll, PollKind
+from confman_tui.cluster.states import FactKind, NodeState, PollKind
 from confman_tui.cluster.view import ViewMachine
 from tests.support.timelines import NODES, A, B, C, answer, failure, rows_of
 
 
-def feed(machine: ViewMachine, *polls: Poll) -> list[Fact]:
+def feed(machine, *polls):
     return [fact for poll in polls for fact in machine.apply(poll)]
 
 
-def kinds(facts: Iterable[Fact]) -> list[FactKind]:
+def kinds(facts):
     return [fact.kind for fact in facts]
 
 
-def states(machine: ViewMachine) -> list[NodeState]:
+def states(machine):
     return [view.state for view in machine.view(0).nodes]
 
 
-def round_of(sent: float, leader: str, term: int) -> list[Poll]:
+def round_of(sent, leader, term):
     """Each node asked once, ``leader`` leading."""
     return [
         answer(node, sent + place / 1000, "leader" if node == leader else "follower", leader, term)
@@ -34,7 +31,7 @@ def round_of(sent: float, leader: str, term: int) -> list[Poll]:
 
 
 @pytest.fixture
-def settled() -> ViewMachine:
+def settled():
     """A leads term 3, all agree, as of second 10."""
     machine = ViewMachine(NODES)
     facts = feed(machine, *round_of(10.0, A, 3))
@@ -42,13 +39,13 @@ def settled() -> ViewMachine:
     return machine
 
 
-def test_nothing_is_known_before_the_first_poll() -> None:
+def test_nothing_is_known_before_the_first_poll():
     view = ViewMachine(NODES).view(5.0)
     assert (view.at, view.leader, view.term, view.ready) == (5.0, None, None, ())
     assert {node.state for node in view.nodes} == {NodeState.UNKNOWN}
 
 
-def test_nothing_is_reported_for_a_fresh_cluster_until_a_leader_serves() -> None:
+def test_nothing_is_reported_for_a_fresh_cluster_until_a_leader_serves():
     machine = ViewMachine(NODES)
     assert feed(machine, *(answer(node, 1.0, "follower", None, 0) for node in NODES)) == []
     assert states(machine) == [NodeState.NOT_READY] * 3
@@ -62,7 +59,7 @@ def test_nothing_is_reported_for_a_fresh_cluster_until_a_leader_serves() -> None
     ]
 
 
-def test_the_figures_of_a_node_are_those_of_its_last_poll(settled: ViewMachine) -> None:
+def test_the_figures_of_a_node_are_those_of_its_last_poll(settled):
     feed(settled, answer(B, 11.0, "follower", A, 3, took=0.25))
     view = settled.view(11.5).node(B)
     assert (view.latency_s, view.last_answer, view.term, view.names_leader) == (0.25, 11.0, 3, A)
@@ -74,7 +71,7 @@ def test_the_figures_of_a_node_are_those_of_its_last_poll(settled: ViewMachine) 
     assert settled.view(12.1).node(B).detail == ""
 
 
-def test_a_fact_says_when_it_was_asked_seen_and_how_sure_that_is(settled: ViewMachine) -> None:
+def test_a_fact_says_when_it_was_asked_seen_and_how_sure_that_is(settled):
     facts = feed(settled, failure(A, 10.1, PollKind.TIMEOUT, "no answer in time"))[:2]
     assert [(fact.kind, fact.node, fact.term, fact.at) for fact in facts] == [
         (FactKind.NOT_ANSWERING, A, 3, 10.1),
@@ -97,14 +94,14 @@ def test_a_fact_says_when_it_was_asked_seen_and_how_sure_that_is(settled: ViewMa
         (answer(B, 9.0, "follower", A, 4), False),
     ],
 )
-def test_latencies_are_no_change_but_states_and_terms_are(settled: ViewMachine, poll: Poll, changed: bool) -> None:
+def test_latencies_are_no_change_but_states_and_terms_are(settled, poll, changed):
     settled.apply(poll)
     assert settled.changed is changed
     settled.apply(answer(C, 8.0, "follower", A, 3))
     assert not settled.changed
 
 
-def test_a_late_answer_does_not_bring_an_old_leader_back(settled: ViewMachine) -> None:
+def test_a_late_answer_does_not_bring_an_old_leader_back(settled):
     feed(settled, failure(A, 11.0, PollKind.TIMEOUT), *round_of(12.0, B, 4)[1:], failure(A, 12.0, PollKind.TIMEOUT))
     before = settled.view(0)
     assert settled.apply(answer(A, 10.9, "leader", A, 3, took=2.0)) == ()
@@ -121,7 +118,7 @@ def test_a_late_answer_does_not_bring_an_old_leader_back(settled: ViewMachine) -
     assert states(machine) == [NodeState.STALE_LEADER, NodeState.LEADER, NodeState.FOLLOWER]
 
 
-def test_a_resumed_leader_with_the_new_term_does_not_take_the_lead(settled: ViewMachine) -> None:
+def test_a_resumed_leader_with_the_new_term_does_not_take_the_lead(settled):
     feed(settled, failure(A, 11.0, PollKind.TIMEOUT), *round_of(12.0, B, 4)[1:])
     facts = feed(settled, answer(A, 12.5, "leader", A, 4))
     assert rows_of(facts) == [("node_back", "6100", 4), ("split_claim", "6100", 4)]
@@ -131,7 +128,7 @@ def test_a_resumed_leader_with_the_new_term_does_not_take_the_lead(settled: View
     assert kinds(facts) == [FactKind.ALL_AGREE]
 
 
-def test_a_resumed_leader_with_a_new_term_is_not_believed_before_the_elected_node_serves(settled: ViewMachine) -> None:
+def test_a_resumed_leader_with_a_new_term_is_not_believed_before_the_elected_node_serves(settled):
     elected = [answer(B, 12.0, "follower", B, 4), answer(C, 12.001, "follower", B, 4)]
     feed(settled, failure(A, 11.0, PollKind.TIMEOUT), *elected)
     feed(settled, answer(A, 12.5, "leader", A, 4), answer(A, 12.6, "leader", A, 4))
@@ -142,7 +139,7 @@ def test_a_resumed_leader_with_a_new_term_is_not_believed_before_the_elected_nod
     assert settled.view(0).leader == B
 
 
-def test_a_leader_that_is_really_re_elected_is_believed_on_its_second_word(settled: ViewMachine) -> None:
+def test_a_leader_that_is_really_re_elected_is_believed_on_its_second_word(settled):
     feed(settled, failure(A, 11.0, PollKind.TIMEOUT), answer(B, 11.5, "follower", None, 4))
     feed(settled, answer(A, 12.0, "leader", A, 4))
     assert settled.view(0).leader is None
@@ -150,13 +147,13 @@ def test_a_leader_that_is_really_re_elected_is_believed_on_its_second_word(settl
     assert kinds(facts) == [FactKind.LEADER_SERVING]
 
 
-def test_a_restarted_leader_is_believed_at_once(settled: ViewMachine) -> None:
+def test_a_restarted_leader_is_believed_at_once(settled):
     feed(settled, failure(A, 11.0, PollKind.REFUSED))
     facts = feed(settled, answer(A, 12.0, "leader", A, 4))
     assert FactKind.LEADER_SERVING in kinds(facts)
 
 
-def test_an_elected_node_is_no_leader_until_it_claims_to_be(settled: ViewMachine) -> None:
+def test_an_elected_node_is_no_leader_until_it_claims_to_be(settled):
     feed(settled, failure(A, 11.0, PollKind.REFUSED), answer(C, 11.0, "follower", None, 4))
     facts = feed(settled, answer(B, 12.0, "follower", B, 4), answer(B, 12.1, "follower", B, 4))
     assert rows_of(facts) == [("elected", "6200", 4)]
@@ -167,14 +164,14 @@ def test_an_elected_node_is_no_leader_until_it_claims_to_be(settled: ViewMachine
     assert rows_of(facts) == [("leader_serving", "6200", 4), ("all_agree", "6200", 4)]
 
 
-def test_an_election_is_reported_when_a_follower_first_names_the_leader(settled: ViewMachine) -> None:
+def test_an_election_is_reported_when_a_follower_first_names_the_leader(settled):
     feed(settled, failure(A, 11.0, PollKind.REFUSED), answer(B, 11.0, "follower", None, 4))
     facts = feed(settled, answer(C, 12.0, "follower", B, 4), answer(B, 12.01, "follower", B, 4))
     assert [(fact.kind, fact.node, fact.at) for fact in facts] == [(FactKind.ELECTED, B, 12.0)]
     assert facts[0].detail == "named by :6300"
 
 
-def test_the_old_releases_leader_that_knows_no_leader_does_not_serve(settled: ViewMachine) -> None:
+def test_the_old_releases_leader_that_knows_no_leader_does_not_serve(settled):
     """DotNext 5.26 says leader first, with ``leader: null`` for a moment."""
     feed(settled, failure(A, 11.0, PollKind.REFUSED))
     feed(settled, answer(B, 12.0, "leader", None, 4))
@@ -182,14 +179,14 @@ def test_the_old_releases_leader_that_knows_no_leader_does_not_serve(settled: Vi
     assert FactKind.LEADER_SERVING in kinds(feed(settled, answer(B, 12.1, "leader", B, 4)))
 
 
-def test_a_leader_that_steps_down_and_still_names_itself_is_lost(settled: ViewMachine) -> None:
+def test_a_leader_that_steps_down_and_still_names_itself_is_lost(settled):
     facts = feed(settled, answer(A, 11.0, "follower", A, 3))
     assert [(fact.kind, fact.detail) for fact in facts] == [(FactKind.LEADER_LOST, "stepped down, still names itself")]
     facts = feed(settled, answer(B, 11.1, "follower", A, 3))
     assert rows_of(facts) == [("follows_dead_leader", "6200", 3)]
 
 
-def test_a_returned_leader_that_names_itself_is_a_former_leader_and_no_follower_yet(settled: ViewMachine) -> None:
+def test_a_returned_leader_that_names_itself_is_a_former_leader_and_no_follower_yet(settled):
     """It is no follower of a dead leader: the name it gives is its own."""
     feed(settled, failure(A, 11.0, PollKind.TIMEOUT), *round_of(12.0, B, 4)[1:])
     facts = feed(settled, answer(A, 12.5, "follower", A, 3))
@@ -201,7 +198,7 @@ def test_a_returned_leader_that_names_itself_is_a_former_leader_and_no_follower_
     assert states(settled)[0] is NodeState.FOLLOWER
 
 
-def test_followers_of_a_dead_leader_are_ready_and_reported_once(settled: ViewMachine) -> None:
+def test_followers_of_a_dead_leader_are_ready_and_reported_once(settled):
     facts = feed(
         settled,
         failure(A, 11.0, PollKind.REFUSED),
@@ -218,12 +215,12 @@ def test_followers_of_a_dead_leader_are_ready_and_reported_once(settled: ViewMac
     assert settled.view(0).ready == (B, C)
 
 
-def test_an_answer_asked_before_the_leader_died_names_no_dead_leader(settled: ViewMachine) -> None:
+def test_an_answer_asked_before_the_leader_died_names_no_dead_leader(settled):
     feed(settled, failure(A, 11.0, PollKind.REFUSED), answer(B, 10.9, "follower", A, 3, took=0.2))
     assert states(settled)[1] is NodeState.FOLLOWER
 
 
-def test_a_lone_candidates_higher_term_does_not_depose_a_leader_that_a_majority_names(settled: ViewMachine) -> None:
+def test_a_lone_candidates_higher_term_does_not_depose_a_leader_that_a_majority_names(settled):
     """A node cut off from the others, without pre-vote: its term rises, the leader serves on."""
     facts = feed(settled, answer(C, 11.0, "follower", None, 9), *round_of(11.1, A, 3)[:2])
     assert rows_of(facts) == [("term_advanced", "6300", 9)]
@@ -235,13 +232,13 @@ def test_a_lone_candidates_higher_term_does_not_depose_a_leader_that_a_majority_
     assert states(settled)[0] is NodeState.STALE_LEADER
 
 
-def test_a_new_leader_is_seen_although_the_isolated_old_one_has_a_higher_term(settled: ViewMachine) -> None:
+def test_a_new_leader_is_seen_although_the_isolated_old_one_has_a_higher_term(settled):
     feed(settled, answer(A, 11.0, "follower", None, 8))
     feed(settled, answer(B, 12.0, "leader", B, 4), answer(C, 12.0, "follower", B, 4))
     assert (settled.view(0).leader, settled.leader_term) == (B, 4)
 
 
-def test_a_leader_that_no_majority_follows_is_lost_although_it_says_otherwise(settled: ViewMachine) -> None:
+def test_a_leader_that_no_majority_follows_is_lost_although_it_says_otherwise(settled):
     """Cut off from both others, it goes on: role leader, ready, the highest term seen."""
     facts = feed(settled, answer(B, 11.0, "follower", None, 3), answer(A, 11.1, "leader", A, 3))
     assert facts == []
@@ -256,7 +253,7 @@ def test_a_leader_that_no_majority_follows_is_lost_although_it_says_otherwise(se
     assert kinds(facts) == [FactKind.LEADER_SERVING]
 
 
-def test_followers_that_do_not_know_a_new_leader_yet_do_not_count_against_it(settled: ViewMachine) -> None:
+def test_followers_that_do_not_know_a_new_leader_yet_do_not_count_against_it(settled):
     feed(settled, failure(A, 11.0, PollKind.REFUSED), *(answer(node, 11.0, "follower", None, 4) for node in (B, C)))
     feed(
         settled,
@@ -269,7 +266,7 @@ def test_followers_that_do_not_know_a_new_leader_yet_do_not_count_against_it(set
     assert settled.view(0).leader is None
 
 
-def test_an_older_leader_never_replaces_a_newer_one(settled: ViewMachine) -> None:
+def test_an_older_leader_never_replaces_a_newer_one(settled):
     feed(settled, *round_of(11.0, B, 5))
     feed(
         settled, answer(A, 12.0, "leader", A, 4), answer(C, 12.0, "follower", A, 4), failure(B, 12.0, PollKind.REFUSED)
@@ -279,7 +276,7 @@ def test_an_older_leader_never_replaces_a_newer_one(settled: ViewMachine) -> Non
     assert states(settled)[0] is NodeState.STALE_LEADER
 
 
-def test_leadership_that_moves_between_two_polls_is_lost_and_won_once(settled: ViewMachine) -> None:
+def test_leadership_that_moves_between_two_polls_is_lost_and_won_once(settled):
     facts = feed(settled, *round_of(11.0, B, 4)[1:], round_of(11.0, B, 4)[0])
     assert rows_of(facts) == [
         ("term_advanced", "6200", 4),
@@ -300,9 +297,7 @@ def test_leadership_that_moves_between_two_polls_is_lost_and_won_once(settled: V
         (PollKind.ERROR, NodeState.WRONG, FactKind.NODE_WRONG),
     ],
 )
-def test_each_failure_is_a_state_and_reported_once(
-    settled: ViewMachine, kind: PollKind, state: NodeState, fact: FactKind
-) -> None:
+def test_each_failure_is_a_state_and_reported_once(settled, kind, state, fact):
     facts = feed(settled, *(failure(C, 11.0 + step, kind, "[red]x") for step in range(3)))
     assert kinds(facts) == [fact]
     assert facts[0].detail == "[red]x"
@@ -310,12 +305,12 @@ def test_each_failure_is_a_state_and_reported_once(
     assert kinds(feed(settled, answer(C, 15.0, "follower", A, 3))) == [FactKind.NODE_BACK]
 
 
-def test_a_paused_node_that_is_killed_is_reported_again(settled: ViewMachine) -> None:
+def test_a_paused_node_that_is_killed_is_reported_again(settled):
     facts = feed(settled, failure(C, 11.0, PollKind.TIMEOUT), failure(C, 12.0, PollKind.REFUSED))
     assert kinds(facts) == [FactKind.NOT_ANSWERING, FactKind.NODE_DOWN]
 
 
-def test_agreement_is_reported_again_after_a_disagreement(settled: ViewMachine) -> None:
+def test_agreement_is_reported_again_after_a_disagreement(settled):
     facts = feed(
         settled,
         failure(C, 11.0, PollKind.REFUSED),
@@ -325,7 +320,7 @@ def test_agreement_is_reported_again_after_a_disagreement(settled: ViewMachine) 
     assert kinds(facts) == [FactKind.NODE_DOWN, FactKind.NODE_BACK, FactKind.ALL_AGREE]
 
 
-def test_nodes_do_not_agree_on_a_leader_before_it_claims_to_lead() -> None:
+def test_nodes_do_not_agree_on_a_leader_before_it_claims_to_lead():
     """A poll that was asked before the leader's own may be answered after it."""
     machine = ViewMachine(NODES)
     slow = answer(C, 10.0, "follower", A, 3, took=0.2)
@@ -336,13 +331,13 @@ def test_nodes_do_not_agree_on_a_leader_before_it_claims_to_lead() -> None:
     ]
 
 
-def test_polls_of_foreign_nodes_change_nothing(settled: ViewMachine) -> None:
+def test_polls_of_foreign_nodes_change_nothing(settled):
     before = settled.view(0)
     assert settled.apply(answer("http://127.0.0.1:7000", 20.0, "leader", A, 99)) == ()
     assert settled.view(0) == before
 
 
-def test_a_clock_that_steps_back_blinds_for_three_polls_only(settled: ViewMachine) -> None:
+def test_a_clock_that_steps_back_blinds_for_three_polls_only(settled):
     steps = [answer(A, 2.0 + step / 10, "follower", None, 4) for step in range(3)]
     assert feed(settled, *steps[:2]) == []
     assert FactKind.LEADER_LOST in kinds(feed(settled, steps[2]))
@@ -350,7 +345,7 @@ def test_a_clock_that_steps_back_blinds_for_three_polls_only(settled: ViewMachin
     assert settled.view(0).leader == B
 
 
-def test_nodes_that_call_themselves_otherwise_are_understood() -> None:
+def test_nodes_that_call_themselves_otherwise_are_understood():
     inside = {A: "http://one.internal:8080", B: "http://two.internal:8080", C: "http://three.internal:8080"}
     machine = ViewMachine(NODES)
     facts = feed(
@@ -363,7 +358,7 @@ def test_nodes_that_call_themselves_otherwise_are_understood() -> None:
     assert machine.view(0).node(B).names_leader == A
 
 
-def test_one_node_is_a_cluster() -> None:
+def test_one_node_is_a_cluster():
     machine = ViewMachine((A,))
     facts = feed(machine, answer(A, 1.0, "leader", A, 1), failure(A, 2.0, PollKind.REFUSED))
     assert kinds(facts) == [
@@ -376,7 +371,7 @@ def test_one_node_is_a_cluster() -> None:
     assert FactKind.LEADER_SERVING in kinds(facts)
 
 
-def test_a_cluster_that_was_down_as_a_whole_may_start_again_at_a_lower_term(settled: ViewMachine) -> None:
+def test_a_cluster_that_was_down_as_a_whole_may_start_again_at_a_lower_term(settled):
     feed(settled, *(failure(node, 11.0, PollKind.REFUSED) for node in NODES))
     facts = feed(settled, *round_of(12.0, C, 1), *round_of(12.1, C, 1))
     assert FactKind.LEADER_SERVING in kinds(facts)
@@ -385,7 +380,7 @@ def test_a_cluster_that_was_down_as_a_whole_may_start_again_at_a_lower_term(sett
     assert (view.leader, view.term) == (C, 1)
 
 
-def test_terms_that_begin_anew_are_not_compared_with_the_old_ones(settled: ViewMachine) -> None:
+def test_terms_that_begin_anew_are_not_compared_with_the_old_ones(settled):
     """A restore behind tunnels: connections are never refused, and the terms are those of the backup."""
     feed(settled, *(failure(node, 11.0, PollKind.RESET) for node in NODES))
     facts = feed(settled, *(answer(node, 12.0, "follower", None, 0) for node in NODES), *round_of(13.0, B, 1))
@@ -397,7 +392,7 @@ def test_terms_that_begin_anew_are_not_compared_with_the_old_ones(settled: ViewM
     assert rows_of(facts) == [("term_advanced", "6100", 2)]
 
 
-def test_a_node_that_a_restore_forgot_stays_behind(settled: ViewMachine) -> None:
+def test_a_node_that_a_restore_forgot_stays_behind(settled):
     """Two of three are restored; the third still claims to lead in its old, higher term."""
     rounds = [round_of(11.0 + step / 2, B, 1)[1:] for step in range(4)]
     facts = feed(settled, *(poll for polls in rounds for poll in (*polls, answer(A, polls[0].sent, "leader", A, 3))))
@@ -407,7 +402,7 @@ def test_a_node_that_a_restore_forgot_stays_behind(settled: ViewMachine) -> None
     assert settled.view(0).leader == C, "the old node has joined them, and brought its term"
 
 
-def test_a_leader_that_is_no_configured_node_is_reported_once(settled: ViewMachine) -> None:
+def test_a_leader_that_is_no_configured_node_is_reported_once(settled):
     elsewhere = "http://127.0.0.1:7000"
     feed(settled, failure(A, 11.0, PollKind.REFUSED))
     facts = feed(
@@ -419,7 +414,7 @@ def test_a_leader_that_is_no_configured_node_is_reported_once(settled: ViewMachi
     assert elsewhere in settled.view(0).why_no_leader
 
 
-def test_a_node_with_the_port_of_a_leader_elsewhere_is_not_taken_for_it() -> None:
+def test_a_node_with_the_port_of_a_leader_elsewhere_is_not_taken_for_it():
     machine = ViewMachine((A, B))
     elsewhere = "http://other-machine:6100"
     feed(machine, *(answer(node, 1.0 + step, "follower", elsewhere, 4) for step in range(9) for node in (A, B)))
@@ -427,7 +422,7 @@ def test_a_node_with_the_port_of_a_leader_elsewhere_is_not_taken_for_it() -> Non
     assert states(machine) == [NodeState.FOLLOWER] * 2
 
 
-def test_members_that_are_named_by_id_are_understood_from_their_own_answers() -> None:
+def test_members_that_are_named_by_id_are_understood_from_their_own_answers():
     machine = ViewMachine(NODES)
     ids = {A: "8e9e05c5", B: "91bc3c39", C: "fd422379"}
     feed(machine, *(replace(poll, leader=ids[B], own_name=ids[poll.node]) for poll in round_of(1.0, B, 2)))

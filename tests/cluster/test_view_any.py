@@ -1,12 +1,10 @@
 """The view of the cluster under any polls: late, doubled, in any order, with wrong terms and clocks that step."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState, Poll, PollKind
+from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from tests.support.timelines import NODES
 
@@ -14,7 +12,7 @@ NAMES = st.sampled_from([*NODES, None, "http://elsewhere:1"])
 
 
 @st.composite
-def any_poll(draw: st.DrawFn) -> Poll:
+def any_poll(draw):
     """A poll of any node at any time, with anything that the parser lets through."""
     node = draw(st.sampled_from(NODES))
     sent = draw(st.integers(0, 60)) / 10
@@ -29,7 +27,7 @@ def any_poll(draw: st.DrawFn) -> Poll:
 
 
 @st.composite
-def any_run(draw: st.DrawFn) -> list[Poll]:
+def any_run(draw):
     """Polls of a clock that goes on but for a step now and then, late answers and doubled ones among them."""
     polls: list[Poll] = []
     # so high that no number of steps back leads to the times of `any_poll`
@@ -52,11 +50,11 @@ def any_run(draw: st.DrawFn) -> list[Poll]:
     return polls
 
 
-def leaders(view: ClusterView) -> list[str]:
+def leaders(view):
     return [node.node for node in view.nodes if node.state is NodeState.LEADER]
 
 
-def check_step(before: ClusterView, after: ClusterView, facts: tuple[Fact, ...]) -> None:
+def check_step(before, after, facts):
     """What must hold of one step, whatever was fed."""
     assert leaders(after) == ([] if after.leader is None else [after.leader])
     assert (after.leader is None) == (after.leader_since is None)
@@ -87,7 +85,7 @@ def check_step(before: ClusterView, after: ClusterView, facts: tuple[Fact, ...])
 @pytest.mark.heavy
 @given(st.lists(any_poll(), max_size=80) | any_run())
 @settings(max_examples=300, deadline=None)
-def test_any_polls_give_one_leader_at_most_and_each_change_once(polls: list[Poll]) -> None:
+def test_any_polls_give_one_leader_at_most_and_each_change_once(polls):
     machine = ViewMachine(NODES)
     claimed = -1
     led = -1
@@ -137,7 +135,7 @@ def test_any_polls_give_one_leader_at_most_and_each_change_once(polls: list[Poll
 @pytest.mark.heavy
 @given(st.lists(any_poll(), max_size=40) | any_run())
 @settings(max_examples=150, deadline=None)
-def test_a_doubled_answer_changes_nothing(polls: list[Poll]) -> None:
+def test_a_doubled_answer_changes_nothing(polls):
     machine, twice = ViewMachine(NODES), ViewMachine(NODES)
     for poll in sorted(polls, key=lambda poll: poll.sent):
         facts = machine.apply(poll)
@@ -150,7 +148,7 @@ def test_a_doubled_answer_changes_nothing(polls: list[Poll]) -> None:
 @pytest.mark.heavy
 @given(any_run(), st.lists(any_poll(), min_size=1, max_size=5))
 @settings(max_examples=150, deadline=None)
-def test_a_single_late_answer_changes_nothing(polls: list[Poll], late: list[Poll]) -> None:
+def test_a_single_late_answer_changes_nothing(polls, late):
     machine = ViewMachine(NODES)
     latest: dict[str, Poll] = {}
     for poll in sorted(polls, key=lambda poll: poll.sent):
@@ -166,7 +164,7 @@ def test_a_single_late_answer_changes_nothing(polls: list[Poll], late: list[Poll
 
 @given(st.lists(any_poll(), max_size=60), st.integers(1, 9))
 @settings(max_examples=60, deadline=None)
-def test_clusters_of_one_to_nine_nodes_take_any_polls(polls: list[Poll], count: int) -> None:
+def test_clusters_of_one_to_nine_nodes_take_any_polls(polls, count):
     nodes = tuple(f"http://127.0.0.1:{6000 + 100 * place}" for place in range(1, count + 1))
     machine = ViewMachine(nodes)
     for poll in polls:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from confman_tui.cluster.polling import DEADLINE_S
@@ -104,7 +102,7 @@ RESUMED: dict[tuple[str, float], list[tuple[float, str, str, int]]] = {
 }
 
 
-def run(polls: list[Poll]) -> tuple[ViewMachine, list[Fact]]:
+def run(polls):
     """Feed all, and check at each step that a leader is one that says so itself."""
     machine = ViewMachine(NODES)
     facts: list[Fact] = []
@@ -123,7 +121,7 @@ def run(polls: list[Poll]) -> tuple[ViewMachine, list[Fact]]:
 @pytest.mark.heavy
 @pytest.mark.parametrize("every_s", [0.02, 0.1])
 @pytest.mark.parametrize("name", EXPECTED)
-def test_each_change_of_a_recorded_timeline_is_reported_once_and_in_time(name: str, every_s: float) -> None:
+def test_each_change_of_a_recorded_timeline_is_reported_once_and_in_time(name, every_s):
     _, facts = run(timeline(name, every_s))
     rest = list(facts)
     for earliest, kind, port, term in EXPECTED[name] + RESUMED.get((name, every_s), []):
@@ -148,7 +146,7 @@ BESIDE = (FactKind.FOLLOWS_DEAD_LEADER, FactKind.NODE_BACK, FactKind.STALE_LEADE
 
 
 @pytest.mark.parametrize("name", ["leader_kill", "leader_pause", "leader_pause_short"])
-def test_facts_come_in_the_order_of_an_election(name: str) -> None:
+def test_facts_come_in_the_order_of_an_election(name):
     _, facts = run(timeline(name, 0.1))
     order = [fact.kind for fact in facts if fact.kind not in BESIDE and fact.at < 10.0]
     down = FactKind.NODE_DOWN if "kill" in name else FactKind.NOT_ANSWERING
@@ -170,7 +168,7 @@ TRIALS = [pytest.param(trial, id=f"{kind}-{trial['trial']}") for kind in ("kill"
 @pytest.mark.heavy
 @pytest.mark.parametrize("every_s", [0.02, 0.1])
 @pytest.mark.parametrize("trial", TRIALS)
-def test_the_steps_of_each_recorded_election_are_timed_right(trial: dict[str, Any], every_s: float) -> None:
+def test_the_steps_of_each_recorded_election_are_timed_right(trial, every_s):
     old, new = node_url(trial["old_leader"]), node_url(trial["new_leader"])
     polls = trial_polls(trial, every_s)
     machine = ViewMachine(NODES)
@@ -182,7 +180,7 @@ def test_the_steps_of_each_recorded_election_are_timed_right(trial: dict[str, An
             agreed = machine.agreed_since
         assert machine.view(poll.answered).leader in (None, old if poll.answered < 0.5 else None, new)
 
-    def first(kind: FactKind, node: str | None = None, term: int | None = None) -> Fact:
+    def first(kind, node=None, term=None):
         return next(
             fact for fact in facts if fact.kind is kind and node in (None, fact.node) and term in (None, fact.term)
         )
@@ -212,7 +210,7 @@ def test_the_steps_of_each_recorded_election_are_timed_right(trial: dict[str, An
 
 
 @pytest.mark.parametrize("trial", list(trials("pause")), ids=lambda trial: f"pause-{trial['trial']}")
-def test_a_resumed_leader_is_described_by_its_own_answers(trial: dict[str, Any]) -> None:
+def test_a_resumed_leader_is_described_by_its_own_answers(trial):
     old = node_url(trial["old_leader"])
     machine, facts = run(trial_polls(trial, 0.1))
     after = [fact for fact in facts if fact.node == old and fact.at > trial["first_ok_write_s"]]

@@ -1,7 +1,5 @@
 """Child processes: one way to start them, to talk to them and to end them."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os
@@ -9,9 +7,7 @@ import signal
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator
 from contextlib import contextmanager
-from pathlib import Path
 
 import psutil
 import pytest
@@ -27,7 +23,7 @@ MODULE = "tests.support.child_echo"
 
 
 @contextmanager
-def echo(*arguments: str, own_session: bool = False) -> Iterator[ChildProcess]:
+def echo(*arguments, own_session=False):
     child = start(MODULE, *arguments, own_session=own_session)
     try:
         yield child
@@ -35,21 +31,19 @@ def echo(*arguments: str, own_session: bool = False) -> Iterator[ChildProcess]:
         child.end(0.0)
 
 
-def output(child: ChildProcess) -> int:
+def output(child):
     assert child.stdout is not None
     return child.stdout.fileno()
 
 
-def begun(child: ChildProcess, text: str = "first") -> Seen:
+def begun(child, text="first"):
     """Have it say what it sees; what it printed before is in no message."""
     child.send(Echo(text))
     assert receive(output(child), Echo, 20.0) == Echo(text)
     return receive(output(child), Seen, 20.0)
 
 
-def test_secrets_are_hidden_and_modules_of_the_working_directory_are_ignored(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
+def test_secrets_are_hidden_and_modules_of_the_working_directory_are_ignored(monkeypatch, tmp_path):
     (tmp_path / "msgspec.py").write_text("raise ImportError('not ours')\n")
     monkeypatch.chdir(tmp_path)
     for name in ("CONFMAN_BENCH_API_KEY", "LOCUST_USERS", "HARMLESS"):
@@ -65,17 +59,17 @@ def test_secrets_are_hidden_and_modules_of_the_working_directory_are_ignored(
 
 
 @pytest.mark.parametrize("own_session", [False, True])
-def test_it_has_a_process_group_and_a_session_only_when_asked_for(own_session: bool) -> None:
+def test_it_has_a_process_group_and_a_session_only_when_asked_for(own_session):
     with echo(own_session=own_session) as child:
         assert os.getpgid(child.pid) == child.pid
         assert (os.getsid(child.pid) == child.pid) is own_session
         assert own_session or os.getsid(child.pid) == os.getsid(0)
 
 
-def test_it_outlives_the_thread_that_asked_for_it() -> None:
+def test_it_outlives_the_thread_that_asked_for_it():
     children: list[ChildProcess] = []
 
-    def ask() -> None:
+    def ask():
         children.append(start(MODULE))
         begun(children[0])  # it has asked for the parent-death signal
 
@@ -90,7 +84,7 @@ def test_it_outlives_the_thread_that_asked_for_it() -> None:
         child.end(0.0)
 
 
-def test_the_end_of_its_input_ends_it_and_one_that_does_not_mind_is_killed() -> None:
+def test_the_end_of_its_input_ends_it_and_one_that_does_not_mind_is_killed():
     with echo() as child:
         begun(child)
         child.end(10.0)
@@ -102,7 +96,7 @@ def test_the_end_of_its_input_ends_it_and_one_that_does_not_mind_is_killed() -> 
     child.end(0.0)  # once more does nothing
 
 
-def test_a_process_that_cannot_be_started_is_an_error_for_its_caller() -> None:
+def test_a_process_that_cannot_be_started_is_an_error_for_its_caller():
     with pytest.raises(FileNotFoundError):
         start(MODULE, command=["/nonexistent/python"])
 
@@ -122,7 +116,7 @@ time.sleep(60)
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="the parent-death signal is Linux's")
-def test_one_that_ignores_the_end_of_its_input_still_ends_with_a_killed_program() -> None:
+def test_one_that_ignores_the_end_of_its_input_still_ends_with_a_killed_program():
     with subprocess.Popen([sys.executable, "-c", PROGRAM], stdout=subprocess.PIPE, text=True) as program:
         assert program.stdout is not None
         child = psutil.Process(int(program.stdout.readline()))
@@ -137,7 +131,7 @@ def test_one_that_ignores_the_end_of_its_input_still_ends_with_a_killed_program(
 
 
 @given(st.lists(st.text(max_size=9), max_size=5), st.integers(1, 9))
-def test_messages_are_whole_however_they_arrive(texts: list[str], size: int) -> None:
+def test_messages_are_whole_however_they_arrive(texts, size):
     data = b"".join(line_of(Echo(text)) for text in texts)
     cutter = MessageCutter(Echo)
     got = [message for at in range(0, len(data), size) for message in cutter.feed(data[at : at + size])]
@@ -145,14 +139,14 @@ def test_messages_are_whole_however_they_arrive(texts: list[str], size: int) -> 
 
 
 @pytest.mark.parametrize("line", [b"", b"no message", b"\xff", b'{"type":"Seen"}', b'{"type":"Echo","text":5}'])
-def test_a_line_that_is_no_message_is_left_out_and_logged(line: bytes, caplog: pytest.LogCaptureFixture) -> None:
+def test_a_line_that_is_no_message_is_left_out_and_logged(line, caplog):
     with caplog.at_level(logging.ERROR):
         assert list(MessageCutter(Echo).feed(line + b"\n" + line_of(Echo("next")))) == [Echo("next")]
     assert "left out" in caplog.text
 
 
 @contextmanager
-def pipe() -> Iterator[tuple[int, int]]:
+def pipe():
     source, sink = os.pipe()
     try:
         yield source, sink
@@ -164,7 +158,7 @@ def pipe() -> Iterator[tuple[int, int]]:
                 continue
 
 
-def test_receive_reads_not_a_byte_more_than_its_message() -> None:
+def test_receive_reads_not_a_byte_more_than_its_message():
     with pipe() as (source, sink):
         send(sink, Echo("a"))
         send(sink, Echo("b"))
@@ -173,7 +167,7 @@ def test_receive_reads_not_a_byte_more_than_its_message() -> None:
         assert list(incoming(source, Echo)) == [Echo("b")]
 
 
-def test_receive_says_why_there_is_no_message() -> None:
+def test_receive_says_why_there_is_no_message():
     with pipe() as (source, sink):
         with pytest.raises(TimeoutError):
             receive(source, Echo, 0.01)
@@ -186,7 +180,7 @@ def test_receive_says_why_there_is_no_message() -> None:
             receive(source, Echo)
 
 
-async def test_more_than_a_pipe_holds_goes_through_without_waiting() -> None:
+async def test_more_than_a_pipe_holds_goes_through_without_waiting():
     got: list[object] = []
     ends: list[str] = []
     with echo() as child:
@@ -212,13 +206,13 @@ async def test_more_than_a_pipe_holds_goes_through_without_waiting() -> None:
         pipe.close()
 
 
-async def test_a_failing_handler_still_gets_the_next_message() -> None:
+async def test_a_failing_handler_still_gets_the_next_message():
     got: list[Echo] = []
     failures: list[BaseException] = []
     loop = asyncio.get_running_loop()
     loop.set_exception_handler(lambda _, context: failures.append(context["exception"]))
 
-    def take(message: Echo) -> None:
+    def take(message):
         got.append(message)
         if len(got) == 1:
             raise ZeroDivisionError

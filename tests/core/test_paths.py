@@ -1,11 +1,8 @@
 """Where the program keeps things of its own."""
 
-from __future__ import annotations
-
 import os
 import sys
 import tempfile
-from pathlib import Path
 
 import pytest
 
@@ -14,9 +11,7 @@ from confman_tui.core.errors import UsageError
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="XDG's variables count on Linux")
-def test_each_kind_of_file_has_the_folder_that_its_variable_names(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_each_kind_of_file_has_the_folder_that_its_variable_names(tmp_path, monkeypatch):
     for kind in ("config", "state", "cache", "runtime"):
         variable = "XDG_RUNTIME_DIR" if kind == "runtime" else f"XDG_{kind.upper()}_HOME"
         monkeypatch.setenv(variable, str(tmp_path / kind))
@@ -28,7 +23,7 @@ def test_each_kind_of_file_has_the_folder_that_its_variable_names(
     assert paths.runtime_dir() == paths.state_dir()
 
 
-def test_a_folder_is_made_for_this_user_alone_and_kept_when_it_is_there(tmp_path: Path) -> None:
+def test_a_folder_is_made_for_this_user_alone_and_kept_when_it_is_there(tmp_path):
     folder = tmp_path / "outer" / "inner"
     assert paths.ensure_folder(folder) == folder
     assert folder.stat().st_mode & 0o777 == 0o700
@@ -38,7 +33,7 @@ def test_a_folder_is_made_for_this_user_alone_and_kept_when_it_is_there(tmp_path
         paths.ensure_folder(folder / "kept")
 
 
-def test_a_needed_folder_is_found_without_a_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_needed_folder_is_found_without_a_home(tmp_path, monkeypatch):
     for name in ("XDG_STATE_HOME", "XDG_RUNTIME_DIR"):
         monkeypatch.delenv(name, raising=False)
     (tmp_path / "file").touch()
@@ -53,7 +48,7 @@ def test_a_needed_folder_is_found_without_a_home(tmp_path: Path, monkeypatch: py
 
 
 @pytest.mark.skipif(os.getuid() != 0, reason="only root can give a folder away")
-def test_the_runtime_folder_of_another_users_login_is_not_used(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_runtime_folder_of_another_users_login_is_not_used(tmp_path, monkeypatch):
     os.chown(tmp_path, 54321, 54321)
     monkeypatch.setenv("XDG_RUNTIME_DIR", str(tmp_path))
     assert paths.runtime_dir() == paths.state_dir()

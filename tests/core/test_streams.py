@@ -36,7 +36,7 @@ write_result("━━── ±0.5 µs … \\udc80 ä 語")
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("encoding", ["ascii", "latin-1", "utf-8"])
-def test_tables_and_bars_are_printed_in_any_encoding(encoding: str, tmp_path: Path) -> None:
+def test_tables_and_bars_are_printed_in_any_encoding(encoding, tmp_path):
     printed = subprocess.run(
         [sys.executable, "-c", TABLES],
         env=environment(tmp_path, PYTHONIOENCODING=encoding),
@@ -62,13 +62,13 @@ GROUPS: dict[str, Iterable[str]] = {
 
 
 @pytest.mark.parametrize("table", [signs.ASCII, signs.CONSOLE], ids=["ASCII", "console"])
-def test_signs_that_differ_are_replaced_by_signs_that_differ(table: dict[int, str]) -> None:
+def test_signs_that_differ_are_replaced_by_signs_that_differ(table):
     for name, glyphs in GROUPS.items():
         replaced = {glyph: str(glyph).translate(table) for glyph in glyphs}
         assert len(set(replaced.values())) == len(replaced), (name, replaced)
 
 
-def test_each_sign_of_the_program_has_a_likeness() -> None:
+def test_each_sign_of_the_program_has_a_likeness():
     files = set(Path(signs.__file__).parents[1].rglob("*.py")) - {Path(signs.__file__)}
     texts = "".join(file.read_text(encoding="utf-8") for file in files)
     strange = {sign for sign in texts if not sign.isascii() and not unicodedata.category(sign).startswith("M")}
@@ -77,7 +77,7 @@ def test_each_sign_of_the_program_has_a_likeness() -> None:
     assert not set(shown) & set("★▂▃▅▆▇⠤⣿"), "a console's font lacks them"
 
 
-def test_a_terminal_that_can_not_show_a_screen() -> None:
+def test_a_terminal_that_can_not_show_a_screen():
     with pytest.raises(UsageError, match="TERM is dumb: use --headless"):
         check_can_show({"TERM": "dumb"})
     check_can_show({"TERM": "xterm"})

@@ -1,7 +1,5 @@
 """When a node gives free memory back, and that it does."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest
@@ -16,7 +14,7 @@ VALUE = "x" * 1024 * 1024
 SPACE = "/api/v1/namespaces/large"
 
 
-def test_the_heap_is_trimmed_after_much_has_changed_and_not_too_often() -> None:
+def test_the_heap_is_trimmed_after_much_has_changed_and_not_too_often():
     trims: list[float] = []
     now = 100.0
     trimmer = HeapTrimmer(lambda: trims.append(now))
@@ -34,7 +32,7 @@ def test_the_heap_is_trimmed_after_much_has_changed_and_not_too_often() -> None:
     assert trims == [100.0, now], "late, and once"
 
 
-def resident(pid: int) -> int:
+def resident(pid):
     """Bytes of a process's memory that are in use."""
     lines = Path(f"/proc/{pid}/status").read_text().splitlines()
     return next(int(line.split()[1]) for line in lines if line.startswith("VmRSS")) * 1024
@@ -42,7 +40,7 @@ def resident(pid: int) -> int:
 
 @pytest.mark.skipif(not Path("/proc/self/status").exists(), reason="this system does not show a process's memory")
 @pytest.mark.slow
-def test_nodes_with_large_values_shorten_their_journals_and_give_memory_back() -> None:
+def test_nodes_with_large_values_shorten_their_journals_and_give_memory_back():
     with DemoCluster(ports="auto") as cluster:
         leader = wait_agreed(cluster)
         folder = cluster.data_folder

@@ -1,7 +1,5 @@
 """Kills, pauses and isolation in random order under writes: Raft's promises hold throughout. Slow."""
 
-from __future__ import annotations
-
 import random
 import threading
 import time
@@ -20,23 +18,23 @@ SECONDS = 60.0
 class Leaders:
     """Polls all nodes and keeps who said to lead in which term, and terms that went back."""
 
-    def __init__(self, cluster: DemoCluster) -> None:
+    def __init__(self, cluster):
         self.by_term: dict[int, set[str]] = {}
         self.went_back: list[str] = []
         self._stop = threading.Event()
         self._threads = [threading.Thread(target=self._poll, args=(url,), daemon=True) for url in cluster.urls]
 
-    def __enter__(self) -> Leaders:
+    def __enter__(self):
         for thread in self._threads:
             thread.start()
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, *_):
         self._stop.set()
         for thread in self._threads:
             thread.join()
 
-    def _poll(self, url: str) -> None:
+    def _poll(self, url):
         highest = 0
         while not self._stop.wait(0.005):
             state = health(url, 0.2)
@@ -52,7 +50,7 @@ class Leaders:
 @pytest.mark.slow
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("nodes", [3, 5])
-def test_one_leader_in_a_term_and_nothing_lost(nodes: int) -> None:
+def test_one_leader_in_a_term_and_nothing_lost(nodes):
     chance = random.Random(nodes)
     with DemoCluster(nodes, "auto", (200, 500), compact_after=700) as cluster:
         wait_agreed(cluster)

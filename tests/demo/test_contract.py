@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Generator
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -34,17 +32,17 @@ LOWER_ELECTION_S = 1.0
 
 
 @pytest.fixture(scope="module")
-def cluster() -> Generator[DemoCluster]:
+def cluster():
     with DemoCluster(ports="auto") as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         yield cluster
 
 
-def follower_of(cluster: DemoCluster, leader: str) -> str:
+def follower_of(cluster, leader):
     return next(url for url in cluster.urls if url != leader)
 
 
-def test_every_recorded_case_on_leader_and_follower(cluster: DemoCluster) -> None:
+def test_every_recorded_case_on_leader_and_follower(cluster):
     recording = load("answers.json")
     leader = wait_agreed(cluster)
     wrong = replayed(recording, leader, follower_of(cluster, leader))
@@ -52,7 +50,7 @@ def test_every_recorded_case_on_leader_and_follower(cluster: DemoCluster) -> Non
     assert not wrong, "\n".join(wrong)
 
 
-def test_location_and_stored_form_of_odd_keys(cluster: DemoCluster) -> None:
+def test_location_and_stored_form_of_odd_keys(cluster):
     leader = wait_agreed(cluster)
     wrong = []
     for case in load("odd_cases.json")["location_of_odd_keys"]:
@@ -70,7 +68,7 @@ def test_location_and_stored_form_of_odd_keys(cluster: DemoCluster) -> None:
     assert not wrong, "\n".join(wrong)
 
 
-def test_correlation_id_is_echoed_and_origin_gets_cors(cluster: DemoCluster) -> None:
+def test_correlation_id_is_echoed_and_origin_gets_cors(cluster):
     odd = load("odd_cases.json")
     for path in ("/health", "/nowhere", "/api/v1/namespaces"):
         got = ask(cluster.urls[0], "GET", path, headers={"X-Correlation-Id": "mine-1", "Origin": "http://x.test"})
@@ -79,7 +77,7 @@ def test_correlation_id_is_echoed_and_origin_gets_cors(cluster: DemoCluster) -> 
     assert "access-control-allow-origin" not in ask(cluster.urls[0], "GET", "/health").headers
 
 
-def waited_for_a_core_s(pid: int) -> float:
+def waited_for_a_core_s(pid):
     """For how long a process was ready to run and the machine gave it no core, in seconds; 0 where nobody knows."""
     try:
         return int(Path(f"/proc/{pid}/schedstat").read_text().split()[1]) / 1e9
@@ -88,7 +86,7 @@ def waited_for_a_core_s(pid: int) -> float:
 
 
 @pytest.mark.parametrize("path", ["/api/v1/namespaces/a/config/b", "/health", "/nowhere"])
-def test_a_preflight_is_answered_on_any_path_as_the_real_one_does(cluster: DemoCluster, path: str) -> None:
+def test_a_preflight_is_answered_on_any_path_as_the_real_one_does(cluster, path):
     """Recorded from a real node: 204 without a key, the method and the headers that were asked for, no more."""
     asked = {"Origin": "http://x.test", "Access-Control-Request-Method": "PUT"}
     for headers in ({}, {"Access-Control-Request-Headers": "X-Api-Key,Content-Type"}):
@@ -103,7 +101,7 @@ def test_a_preflight_is_answered_on_any_path_as_the_real_one_does(cluster: DemoC
 @pytest.mark.parametrize(
     ("path", "allow"), [("/health", "GET"), ("/api/v1/namespaces/a", "DELETE, GET, PUT"), ("/nowhere", None)]
 )
-def test_other_options_requests_are_no_preflight(cluster: DemoCluster, path: str, allow: str | None) -> None:
+def test_other_options_requests_are_no_preflight(cluster, path, allow):
     for headers in ({}, {"Origin": "http://x.test"}, {"Access-Control-Request-Method": "PUT"}):
         got = ask(cluster.urls[0], "OPTIONS", path, headers=headers)
         assert (got.status, got.headers.get("allow")) == ((404 if allow is None else 405), allow)
@@ -111,7 +109,7 @@ def test_other_options_requests_are_no_preflight(cluster: DemoCluster, path: str
         assert "access-control-allow-methods" not in got.headers
 
 
-def test_a_body_of_more_than_50_mb_is_refused_and_one_below_is_kept(cluster: DemoCluster) -> None:
+def test_a_body_of_more_than_50_mb_is_refused_and_one_below_is_kept(cluster):
     leader = wait_agreed(cluster)
     pids = tuple(cluster.pids.values())
     before = [waited_for_a_core_s(pid) for pid in pids]
@@ -125,7 +123,7 @@ def test_a_body_of_more_than_50_mb_is_refused_and_one_below_is_kept(cluster: Dem
     # A large value may take longer than the RPC timeout: then its fate is to be learnt by reading.
     assert written.status in (200, 503)
 
-    def kept_by_all() -> bool:
+    def kept_by_all():
         return all(len(ask(url, "GET", path).body) > size for url in cluster.urls)
 
     wait_for(lambda: health(leader).term != term or kept_by_all(), "the large value on each node")
@@ -162,20 +160,20 @@ def test_a_body_of_more_than_50_mb_is_refused_and_one_below_is_kept(cluster: Dem
         ),
     ],
 )
-def test_other_wrong_bodies(cluster: DemoCluster, body: str, errors: dict[str, Any]) -> None:
+def test_other_wrong_bodies(cluster, body, errors):
     headers = {**ADMIN, "Content-Type": "application/json; charset=utf-8"}
     got = ask(cluster.urls[0], "PUT", "/api/v1/namespaces/rec-a/config/k", body, headers)
     assert got.status == 400
     assert got.json["errors"] == errors
 
 
-def test_names_of_fields_may_be_in_any_case(cluster: DemoCluster) -> None:
+def test_names_of_fields_may_be_in_any_case(cluster):
     leader = wait_agreed(cluster)
     got = ask(leader, "PUT", "/api/v1/namespaces/rec-case/config/k", {"VALUE": "v", "Type": "t"})
     assert (got.status, got.json["value"], got.json["type"]) == (200, "v", "t")
 
 
-def test_chunked_request_bodies_are_taken(cluster: DemoCluster) -> None:
+def test_chunked_request_bodies_are_taken(cluster):
     connection = connect(wait_agreed(cluster))
     parts = [b'{"val', b'ue":"v"', b"}"]
     headers = {**ADMIN, "Content-Type": "application/json"}
@@ -184,7 +182,7 @@ def test_chunked_request_bodies_are_taken(cluster: DemoCluster) -> None:
     connection.close()
 
 
-def test_every_recorded_case_without_a_quorum() -> None:
+def test_every_recorded_case_without_a_quorum():
     recording = load("answers_no_quorum.json")
     with DemoCluster(ports="auto", election_timeout_ms=(300, 600)) as cluster:
         alone = wait_agreed(cluster)
@@ -219,7 +217,7 @@ def test_every_recorded_case_without_a_quorum() -> None:
 
 
 @pytest.mark.slow
-def test_writes_with_both_followers_paused() -> None:
+def test_writes_with_both_followers_paused():
     odd = load("odd_cases.json")
     with DemoCluster(ports="auto") as cluster:
         leader = wait_agreed(cluster)

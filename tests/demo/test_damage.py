@@ -8,7 +8,7 @@ import os
 import pickle
 import tempfile
 import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -20,7 +20,7 @@ from pysyncobj.config import SERIALIZER_STATE
 from confman_tui.demo import journal_file, log_entries, meta
 from confman_tui.demo.disk import DamagedError
 from confman_tui.demo.journal import NodeJournal
-from confman_tui.demo.journal_file import HEAD_BYTES, MAGIC, RaftEntry, mark_of, record
+from confman_tui.demo.journal_file import HEAD_BYTES, MAGIC, mark_of, record
 from confman_tui.demo.meta import Meta
 from confman_tui.demo.snapshot import Snapshots
 from confman_tui.demo.snapshot_file import MAGIC as SNAPSHOT_MAGIC
@@ -34,7 +34,7 @@ flips = st.integers(1, 255)
 
 
 @contextmanager
-def folder_with(entries: list[RaftEntry]) -> Iterator[Path]:
+def folder_with(entries):
     """A node's folder, its journal as a killed node leaves it."""
     with tempfile.TemporaryDirectory() as name:
         journal = NodeJournal(Path(name))
@@ -43,17 +43,17 @@ def folder_with(entries: list[RaftEntry]) -> Iterator[Path]:
         yield Path(name)
 
 
-def log_of(values: list[int]) -> list[RaftEntry]:
+def log_of(values):
     return [(command("v" * size), index, 1) for index, size in enumerate(values, 1)]
 
 
-def flip(data: bytes, at: int, by: int) -> bytes:
+def flip(data, at, by):
     return data[:at] + bytes([data[at] ^ by]) + data[at + 1 :]
 
 
 @given(values=sizes, by=flips, data=st.data())
 @settings(max_examples=150, deadline=None)
-def test_any_damaged_byte_of_a_journal_is_named(values: list[int], by: int, data: st.DataObject) -> None:
+def test_any_damaged_byte_of_a_journal_is_named(values, by, data):
     with folder_with(log_of(values)) as folder:
         file = folder / "journal"
         whole = file.read_bytes()
@@ -72,7 +72,7 @@ def test_any_damaged_byte_of_a_journal_is_named(values: list[int], by: int, data
         assert NodeJournal(folder)[:] == log_of(values)
 
 
-def record_ends(values: list[int]) -> list[int]:
+def record_ends(values):
     ends, at = [], HEAD_BYTES
     for entry in log_of(values):
         at += len(record(entry))
@@ -82,7 +82,7 @@ def record_ends(values: list[int]) -> list[int]:
 
 @given(values=sizes, data=st.data())
 @settings(max_examples=60, deadline=None)
-def test_a_journal_that_lost_its_end_is_no_torn_tail(values: list[int], data: st.DataObject) -> None:
+def test_a_journal_that_lost_its_end_is_no_torn_tail(values, data):
     """Cut anywhere, also between two records: others count on what was there."""
     with folder_with(log_of(values)) as folder:
         file = folder / "journal"
@@ -103,9 +103,7 @@ TAILS: list[tuple[str, Callable[[bytes], bytes], str]] = [
 
 
 @pytest.mark.parametrize(("tail", "message"), [tail[1:] for tail in TAILS], ids=[tail[0] for tail in TAILS])
-def test_a_partial_record_after_a_kill_is_cut_off(
-    tail: Callable[[bytes], bytes], message: str, caplog: pytest.LogCaptureFixture
-) -> None:
+def test_a_partial_record_after_a_kill_is_cut_off(tail, message, caplog):
     entries = log_of([5, 6, 7])
     with folder_with(entries) as folder:
         file = folder / "journal"
@@ -125,7 +123,7 @@ def test_a_partial_record_after_a_kill_is_cut_off(
 
 @given(st.binary(min_size=1, max_size=60))
 @settings(max_examples=60, deadline=None)
-def test_any_garbage_behind_the_last_whole_record_is_cut(rest: bytes) -> None:
+def test_any_garbage_behind_the_last_whole_record_is_cut(rest):
     entries = log_of([5, 6])
     with folder_with(entries) as folder:
         with (folder / "journal").open("ab") as file:
@@ -133,7 +131,7 @@ def test_any_garbage_behind_the_last_whole_record_is_cut(rest: bytes) -> None:
         assert NodeJournal(folder)[:] == entries
 
 
-def test_damage_that_whole_records_follow_is_damage_whatever_the_mark_says() -> None:
+def test_damage_that_whole_records_follow_is_damage_whatever_the_mark_says():
     """After a loss of power the mark on the disk may be older than the entries."""
     with folder_with(log_of([5, 6, 7, 8])) as folder:
         file = folder / "journal"
@@ -148,10 +146,10 @@ def test_damage_that_whole_records_follow_is_damage_whatever_the_mark_says() -> 
                 NodeJournal(folder)
 
 
-def test_where_nothing_can_be_mapped_the_mark_is_written(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_where_nothing_can_be_mapped_the_mark_is_written(monkeypatch):
     """As on some network file systems."""
 
-    def refuse(*_: object) -> None:
+    def refuse(*_):
         raise OSError(19, "No such device")
 
     monkeypatch.setattr("confman_tui.demo.journal_file.mmap.mmap", refuse)
@@ -167,7 +165,7 @@ def test_where_nothing_can_be_mapped_the_mark_is_written(monkeypatch: pytest.Mon
         assert [entry[1] for entry in NodeJournal(folder)[:]] == [2, 3]
 
 
-def test_a_journal_of_an_older_version_is_not_read(tmp_path: Path) -> None:
+def test_a_journal_of_an_older_version_is_not_read(tmp_path):
     (tmp_path / "journal").write_bytes(b"confman-demo-journal-1\n" + pickle.dumps("x"))
     with pytest.raises(DamagedError, match="another version of this program wrote it"):
         NodeJournal(tmp_path)
@@ -176,14 +174,14 @@ def test_a_journal_of_an_older_version_is_not_read(tmp_path: Path) -> None:
 class Canary:
     """As a pickle it makes a file."""
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path):
         self.path = path
 
-    def __reduce__(self) -> tuple[object, tuple[str, int]]:
+    def __reduce__(self):
         return os.mkdir, (str(self.path), 0o700)
 
 
-def journal_with(folder: Path, content: bytes) -> None:
+def journal_with(folder, content):
     """A journal with right checksums, as only somebody who knows its form makes it."""
     data = record((content, 1, 0))
     head = MAGIC + mark_of(HEAD_BYTES + len(data)).to_bytes(8, "little")
@@ -191,7 +189,7 @@ def journal_with(folder: Path, content: bytes) -> None:
 
 
 @pytest.mark.parametrize("kind", range(5))
-def test_a_crafted_folder_runs_no_code(tmp_path: Path, kind: int) -> None:
+def test_a_crafted_folder_runs_no_code(tmp_path, kind):
     """PySyncObj's own forms of each kind of command, a snapshot and ``meta.json`` alike."""
     canary = tmp_path / "ran"
     folder = tmp_path / "node"
@@ -231,7 +229,7 @@ def test_a_crafted_folder_runs_no_code(tmp_path: Path, kind: int) -> None:
         ("__class__",),
     ],
 )
-def test_only_the_stores_commands_pass(wrong: tuple[object, ...]) -> None:
+def test_only_the_stores_commands_pass(wrong):
     with pytest.raises(ValueError, match="no command of the store"):
         log_entries.check(bytes([log_entries.REGULAR]) + log_entries.encoded(wrong))
 
@@ -246,21 +244,21 @@ def test_only_the_stores_commands_pass(wrong: tuple[object, ...]) -> None:
         ("delete_entry", "n", "k"),
     ],
 )
-def test_every_command_comes_back_as_it_was(arguments: tuple[str | None, ...]) -> None:
+def test_every_command_comes_back_as_it_was(arguments):
     data = log_entries.dumps((0, arguments))
     log_entries.check(bytes([log_entries.REGULAR]) + data)
     assert log_entries.loads(data) == (0, arguments)
     assert arguments[0] in Store._COMMANDS
 
 
-def test_half_a_character_becomes_a_question_mark_as_in_every_answer() -> None:
+def test_half_a_character_becomes_a_question_mark_as_in_every_answer():
     value = "a\ud800b"
     stored = log_entries.loads(log_entries.dumps((0, ("put_entry", "n", "k", value, "t", "now", "me"))))[1][3]
     assert stored == value.encode("utf-8", "replace").decode() == "a?b"
 
 
 @pytest.mark.parametrize("name", ["journal", "meta.json", "snapshot"])
-def test_no_file_of_a_folder_leads_elsewhere(tmp_path: Path, name: str) -> None:
+def test_no_file_of_a_folder_leads_elsewhere(tmp_path, name):
     folder, precious = tmp_path / "node", tmp_path / "precious"
     folder.mkdir()
     precious.write_text("mine")
@@ -283,7 +281,7 @@ def test_no_file_of_a_folder_leads_elsewhere(tmp_path: Path, name: str) -> None:
 
 @given(by=flips, data=st.data())
 @settings(max_examples=60, deadline=None)
-def test_a_vote_does_not_change_by_itself(by: int, data: st.DataObject) -> None:
+def test_a_vote_does_not_change_by_itself(by, data):
     with tempfile.TemporaryDirectory() as name:
         file = Path(name) / "meta.json"
         stored = Meta(12, "node-2", 345)
@@ -301,7 +299,7 @@ def test_a_vote_does_not_change_by_itself(by: int, data: st.DataObject) -> None:
 LAST, PREVIOUS = (command("y"), 10, 3), (command("x"), 9, 3)
 
 
-def filled(count: int = 500) -> Store:
+def filled(count=500):
     store = Store()
     store._COMMANDS["put_namespace"](store, "n", None, "me", "t")
     for number in range(count):
@@ -310,7 +308,7 @@ def filled(count: int = 500) -> Store:
 
 
 @pytest.fixture(scope="module")
-def snapshot(tmp_path_factory: pytest.TempPathFactory) -> bytes:
+def snapshot(tmp_path_factory):
     file = tmp_path_factory.mktemp("snapshot") / "snapshot"
     write_snapshot(filled(), file, LAST, PREVIOUS)
     return file.read_bytes()
@@ -318,7 +316,7 @@ def snapshot(tmp_path_factory: pytest.TempPathFactory) -> bytes:
 
 @given(by=flips, data=st.data())
 @settings(max_examples=80, deadline=None)
-def test_a_damaged_or_shortened_snapshot_is_never_loaded(snapshot: bytes, by: int, data: st.DataObject) -> None:
+def test_a_damaged_or_shortened_snapshot_is_never_loaded(snapshot, by, data):
     at = data.draw(st.integers(0, len(snapshot) - 1))
     damaged = data.draw(st.sampled_from([flip(snapshot, at, by), snapshot[:at], snapshot + b"\0" * by]))
     with tempfile.TemporaryDirectory() as name:
@@ -329,15 +327,13 @@ def test_a_damaged_or_shortened_snapshot_is_never_loaded(snapshot: bytes, by: in
         assert store.entries() == filled(3).entries(), "nothing of it, and nothing else lost"
 
 
-def test_a_snapshot_of_an_older_version_is_not_read(tmp_path: Path) -> None:
+def test_a_snapshot_of_an_older_version_is_not_read(tmp_path):
     (tmp_path / "snapshot").write_bytes(b"confman-demo-snapshot-1\n" + pickle.dumps("x"))
     with pytest.raises(DamagedError, match="another version of this program wrote it"):
         open_storage(tmp_path, Store(), fsync=False)
 
 
-def test_a_damaged_snapshot_from_the_leader_does_not_replace_what_is_there(
-    tmp_path: Path, snapshot: bytes, caplog: pytest.LogCaptureFixture
-) -> None:
+def test_a_damaged_snapshot_from_the_leader_does_not_replace_what_is_there(tmp_path, snapshot, caplog):
     file = tmp_path / "snapshot"
     write_snapshot(filled(3), file, LAST, PREVIOUS)
     store = Store()
@@ -361,7 +357,7 @@ def test_a_damaged_snapshot_from_the_leader_does_not_replace_what_is_there(
 # -- what must fit together
 
 
-def node_folder(folder: Path, *, begins: int = 1, snapshot_at: int | None = None) -> None:
+def node_folder(folder, *, begins=1, snapshot_at=None):
     """Twenty entries of term 1 from that index on, and perhaps a snapshot up to one of them."""
     journal = NodeJournal(folder)
     journal.setCurrentTerm(1, "node-1")
@@ -377,7 +373,7 @@ def node_folder(folder: Path, *, begins: int = 1, snapshot_at: int | None = None
         write_snapshot(Store(), folder / "snapshot", last, previous)
 
 
-def test_journal_and_snapshot_that_fit_are_taken(tmp_path: Path) -> None:
+def test_journal_and_snapshot_that_fit_are_taken(tmp_path):
     node_folder(tmp_path, begins=50, snapshot_at=60)
     storage = open_storage(tmp_path, Store(), fsync=False)
     assert [entry[1] for entry in storage.journal[:]] == list(range(59, 70))
@@ -401,9 +397,7 @@ def test_journal_and_snapshot_that_fit_are_taken(tmp_path: Path) -> None:
         (1, None, lambda folder: (folder / "journal").write_bytes(journal_file.new_head()), "it has no entry"),
     ],
 )
-def test_a_gap_between_the_files_is_no_store(
-    tmp_path: Path, begins: int, snapshot_at: int | None, harm: Callable[[Path], object], message: str
-) -> None:
+def test_a_gap_between_the_files_is_no_store(tmp_path, begins, snapshot_at, harm, message):
     node_folder(tmp_path, begins=begins, snapshot_at=snapshot_at)
     harm(tmp_path)
     with pytest.raises(DamagedError, match=message):

@@ -1,11 +1,8 @@
 """Real nodes on damaged data: the others serve, the log says what to do, and doing it heals the cluster."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal
-from pathlib import Path
 
 import pytest
 
@@ -24,7 +21,7 @@ FAST = (200, 500)
 PATH = "/api/v1/namespaces/kept/config"
 
 
-def damage(file: Path) -> int:
+def damage(file):
     """Flip a byte in the middle of the file; gives its place."""
     data = bytearray(file.read_bytes())
     at = len(data) // 2
@@ -33,7 +30,7 @@ def damage(file: Path) -> int:
     return at
 
 
-def filled_folder(folder: Path, *, nodes: int = 3, writes: int = 40) -> None:
+def filled_folder(folder, *, nodes=3, writes=40):
     """A cluster's folder with these writes."""
     with DemoCluster(nodes, ports="auto", election_timeout_ms=FAST, data_dir=folder) as cluster:
         leader = wait_agreed(cluster)
@@ -41,12 +38,12 @@ def filled_folder(folder: Path, *, nodes: int = 3, writes: int = 40) -> None:
             assert ask(leader, "PUT", f"{PATH}/k{number}", {"value": str(number)}).status == 200
 
 
-def keys_at(url: str) -> set[str]:
+def keys_at(url):
     return {row["key"] for row in ask(url, "GET", PATH).json}
 
 
 @pytest.mark.slow
-def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(tmp_path: Path) -> None:
+def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(tmp_path):
     folder = tmp_path / "kept"
     filled_folder(folder)
     keys = {f"k{number}" for number in range(40)}
@@ -83,7 +80,7 @@ def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(tm
 
 
 @pytest.mark.heavy
-def test_a_snapshot_that_is_damaged_on_the_leaders_disk_is_written_anew(tmp_path: Path) -> None:
+def test_a_snapshot_that_is_damaged_on_the_leaders_disk_is_written_anew(tmp_path):
     with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=30, data_dir=tmp_path) as cluster:
         wait_agreed(cluster)
         with Writers(cluster.urls, count=2) as writers:
@@ -108,7 +105,7 @@ def test_a_snapshot_that_is_damaged_on_the_leaders_disk_is_written_anew(tmp_path
         wait_for(lambda: not lost([away], acknowledged), "it has all")
 
 
-def test_a_damaged_majority_is_one_sentence(tmp_path: Path) -> None:
+def test_a_damaged_majority_is_one_sentence(tmp_path):
     folder = tmp_path / "kept"
     filled_folder(folder, nodes=1, writes=3)
     damage(folder / "node-1" / "journal")
@@ -121,7 +118,7 @@ def test_a_damaged_majority_is_one_sentence(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-def test_a_node_that_died_by_itself_is_reported_and_revived() -> None:
+def test_a_node_that_died_by_itself_is_reported_and_revived():
     with DemoCluster(2, ports="auto", election_timeout_ms=FAST) as cluster:
         wait_agreed(cluster)
         dead, alive = cluster.urls
@@ -158,14 +155,14 @@ def test_a_node_that_died_by_itself_is_reported_and_revived() -> None:
         ('{"format": 2, "nodes": -7}', "made for -7 nodes, not 1"),
     ],
 )
-def test_a_folder_that_is_not_of_this_version_is_one_sentence(tmp_path: Path, layout: str, message: str) -> None:
+def test_a_folder_that_is_not_of_this_version_is_one_sentence(tmp_path, layout, message):
     (tmp_path / "cluster.json").write_text(layout)
     with pytest.raises(UsageError, match=message) as error:
         DemoCluster(nodes=1, ports="auto", data_dir=tmp_path).start()
     assert "\n" not in str(error.value)
 
 
-def test_a_folder_whose_lock_leads_elsewhere_is_refused(tmp_path: Path) -> None:
+def test_a_folder_whose_lock_leads_elsewhere_is_refused(tmp_path):
     precious = tmp_path / "precious"
     precious.write_text("mine")
     folder = tmp_path / "data"
@@ -178,7 +175,7 @@ def test_a_folder_whose_lock_leads_elsewhere_is_refused(tmp_path: Path) -> None:
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("option", ["--demo-data", "--output-dir"])
-def test_a_path_that_is_too_long_is_one_sentence(tmp_path: Path, option: str) -> None:
+def test_a_path_that_is_too_long_is_one_sentence(tmp_path, option):
     ended = run([*HEADLESS_DEMO, "--scenario", "read-1u", option, "d" * 300], tmp_path)
     lines = [line for line in ended.stderr.splitlines() if line.startswith("confman-tui: ")]
     assert len(lines) == 1, ended.stderr

@@ -1,16 +1,13 @@
 """What the nodes say and do around kills, pauses and isolation, as CONFMAN.md says of the real ones."""
 
-from __future__ import annotations
-
 import threading
 import time
-from collections.abc import Generator
 
 import pytest
 
 from confman_tui.cluster.faults.control import FaultRefusedError, NodeControl
 from confman_tui.demo.supervisor import DemoCluster
-from tests.support.demo_client import Answer, Health, ask, find_leader, health, leader_of, wait_agreed
+from tests.support.demo_client import Health, ask, find_leader, health, leader_of, wait_agreed
 from tests.support.waiting import DEADLINE_S, wait_for
 
 ELECTION_MS = (300, 900)
@@ -18,13 +15,13 @@ PATH = "/api/v1/namespaces/faults/config/"
 
 
 @pytest.fixture(scope="module")
-def shared() -> Generator[DemoCluster]:
+def shared():
     with DemoCluster(ports="auto", election_timeout_ms=ELECTION_MS) as cluster:
         yield cluster
 
 
 @pytest.fixture
-def cluster(shared: DemoCluster) -> DemoCluster:
+def cluster(shared):
     """All nodes up, linked and agreed."""
     for url in shared.urls:
         if not shared.alive(url):
@@ -35,40 +32,40 @@ def cluster(shared: DemoCluster) -> DemoCluster:
     return shared
 
 
-def others(cluster: DemoCluster, *but: str) -> list[str]:
+def others(cluster, *but):
     return [url for url in cluster.urls if url not in but]
 
 
-def put(url: str, key: str, timeout_s: float = 5.0) -> Answer:
+def put(url, key, timeout_s=5.0):
     return ask(url, "PUT", PATH + key, {"value": "v"}, timeout_s=timeout_s)
 
 
 class Watch:
     """Polls nodes in a thread and keeps every change of answer."""
 
-    def __init__(self, *urls: str) -> None:
+    def __init__(self, *urls):
         self.seen: dict[str, list[Health]] = {url: [] for url in urls}
         self._stop = threading.Event()
         self._threads = [threading.Thread(target=self._poll, args=(url,), daemon=True) for url in urls]
 
-    def __enter__(self) -> Watch:
+    def __enter__(self):
         for thread in self._threads:
             thread.start()
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, *_):
         self._stop.set()
         for thread in self._threads:
             thread.join()
 
-    def _poll(self, url: str) -> None:
+    def _poll(self, url):
         while not self._stop.wait(0.01):
             now = health(url)
             if not self.seen[url] or self.seen[url][-1] != now:
                 self.seen[url].append(now)
 
 
-def test_it_is_a_node_control(cluster: DemoCluster) -> None:
+def test_it_is_a_node_control(cluster):
     control: NodeControl = cluster
     url = cluster.urls[0]
     text = control.describe(url)
@@ -77,7 +74,7 @@ def test_it_is_a_node_control(cluster: DemoCluster) -> None:
     assert "confman_dev" not in text
 
 
-def test_a_killed_leader_is_named_until_the_election_and_replaced_in_a_higher_term(cluster: DemoCluster) -> None:
+def test_a_killed_leader_is_named_until_the_election_and_replaced_in_a_higher_term(cluster):
     leader = leader_of(cluster)
     before = health(leader)
     followers = others(cluster, leader)
@@ -101,7 +98,7 @@ def test_a_killed_leader_is_named_until_the_election_and_replaced_in_a_higher_te
     assert health(leader).leader == find_leader(cluster)
 
 
-def test_a_write_is_taken_only_by_a_node_that_says_it_leads(cluster: DemoCluster) -> None:
+def test_a_write_is_taken_only_by_a_node_that_says_it_leads(cluster):
     leader = leader_of(cluster)
     cluster.kill(leader)
     deadline = time.monotonic() + DEADLINE_S
@@ -115,7 +112,7 @@ def test_a_write_is_taken_only_by_a_node_that_says_it_leads(cluster: DemoCluster
     pytest.fail("no write went through")
 
 
-def test_an_isolated_leader_is_a_stale_leader_for_a_while_and_acknowledges_nothing(cluster: DemoCluster) -> None:
+def test_an_isolated_leader_is_a_stale_leader_for_a_while_and_acknowledges_nothing(cluster):
     leader = leader_of(cluster)
     old_term = health(leader).term
     with Watch(leader) as watch:
@@ -143,7 +140,7 @@ def test_an_isolated_leader_is_a_stale_leader_for_a_while_and_acknowledges_nothi
     assert ask(leader, "GET", PATH + "on-the-isolated").status == 404
 
 
-def test_an_isolated_follower_stays_in_its_term_and_comes_back(cluster: DemoCluster) -> None:
+def test_an_isolated_follower_stays_in_its_term_and_comes_back(cluster):
     leader = leader_of(cluster)
     follower = others(cluster, leader)[0]
     term = health(leader).term
@@ -157,7 +154,7 @@ def test_an_isolated_follower_stays_in_its_term_and_comes_back(cluster: DemoClus
     assert ask(follower, "GET", PATH + "meanwhile").status == 200
 
 
-def test_a_paused_leader_is_replaced_and_follows_when_resumed(cluster: DemoCluster) -> None:
+def test_a_paused_leader_is_replaced_and_follows_when_resumed(cluster):
     leader = leader_of(cluster)
     old_term = health(leader).term
     cluster.pause(leader)
@@ -175,7 +172,7 @@ def test_a_paused_leader_is_replaced_and_follows_when_resumed(cluster: DemoClust
     assert ask(leader, "GET", PATH + "during-the-pause").status == 200
 
 
-def test_a_resumed_follower_does_not_disturb_the_leader(cluster: DemoCluster) -> None:
+def test_a_resumed_follower_does_not_disturb_the_leader(cluster):
     leader = leader_of(cluster)
     follower = others(cluster, leader)[0]
     term = health(leader).term
@@ -191,7 +188,7 @@ def test_a_resumed_follower_does_not_disturb_the_leader(cluster: DemoCluster) ->
     assert health(leader) == Health(200, "leader", leader, term)
 
 
-def test_with_both_followers_paused_the_leader_gives_up_in_its_own_term(cluster: DemoCluster) -> None:
+def test_with_both_followers_paused_the_leader_gives_up_in_its_own_term(cluster):
     leader = leader_of(cluster)
     term = health(leader).term
     for url in others(cluster, leader):
@@ -207,7 +204,7 @@ def test_with_both_followers_paused_the_leader_gives_up_in_its_own_term(cluster:
     assert health(new).term > term
 
 
-def test_reads_on_a_follower_hold_what_was_acknowledged_before(cluster: DemoCluster) -> None:
+def test_reads_on_a_follower_hold_what_was_acknowledged_before(cluster):
     leader = leader_of(cluster)
     follower = others(cluster, leader)[0]
     for number in range(200):
@@ -216,7 +213,7 @@ def test_reads_on_a_follower_hold_what_was_acknowledged_before(cluster: DemoClus
 
 
 @pytest.mark.heavy
-def test_reads_go_on_without_a_leader(cluster: DemoCluster) -> None:
+def test_reads_go_on_without_a_leader(cluster):
     leader = leader_of(cluster)
     assert put(leader, "kept").status == 200
     for url in others(cluster, leader):
@@ -225,7 +222,7 @@ def test_reads_go_on_without_a_leader(cluster: DemoCluster) -> None:
     assert ask(leader, "GET", PATH + "kept").status == 200
 
 
-def test_a_read_on_a_follower_of_a_paused_leader_is_answered_in_the_end(cluster: DemoCluster) -> None:
+def test_a_read_on_a_follower_of_a_paused_leader_is_answered_in_the_end(cluster):
     leader = leader_of(cluster)
     assert put(leader, "kept").status == 200
     follower = others(cluster, leader)[0]
@@ -234,7 +231,7 @@ def test_a_read_on_a_follower_of_a_paused_leader_is_answered_in_the_end(cluster:
     assert ask(follower, "GET", PATH + "kept").status == 200
 
 
-def test_faults_that_cannot_be_done_say_why(cluster: DemoCluster) -> None:
+def test_faults_that_cannot_be_done_say_why(cluster):
     url = others(cluster, leader_of(cluster))[0]
     with pytest.raises(FaultRefusedError, match=r"not a node of the demo cluster"):
         cluster.kill("http://127.0.0.1:1")
@@ -252,13 +249,13 @@ def test_faults_that_cannot_be_done_say_why(cluster: DemoCluster) -> None:
     assert "no running process" in cluster.describe(url)
 
 
-def test_a_trailing_slash_names_the_same_node(cluster: DemoCluster) -> None:
+def test_a_trailing_slash_names_the_same_node(cluster):
     assert cluster.alive(cluster.urls[0] + "/")
     assert not cluster.alive("http://127.0.0.1:1")
 
 
 @pytest.mark.heavy
-def test_one_node_leads_alone() -> None:
+def test_one_node_leads_alone():
     with DemoCluster(nodes=1, ports="auto", election_timeout_ms=ELECTION_MS) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         (url,) = cluster.urls
@@ -274,7 +271,7 @@ def test_one_node_leads_alone() -> None:
 
 
 @pytest.mark.heavy
-def test_five_nodes_bear_the_loss_of_two_but_not_of_three() -> None:
+def test_five_nodes_bear_the_loss_of_two_but_not_of_three():
     with DemoCluster(nodes=5, ports="auto", election_timeout_ms=ELECTION_MS) as cluster:
         leader = wait_agreed(cluster)
         first, second, third = others(cluster, leader)[:3]
@@ -288,7 +285,7 @@ def test_five_nodes_bear_the_loss_of_two_but_not_of_three() -> None:
         assert ask(leader, "GET", PATH + "with-three").status == 200
 
 
-def test_a_muted_leader_is_replaced_and_follows_because_it_still_receives(cluster: DemoCluster) -> None:
+def test_a_muted_leader_is_replaced_and_follows_because_it_still_receives(cluster):
     leader = leader_of(cluster)
     old_term = health(leader).term
     cluster.mute(leader)
@@ -307,7 +304,7 @@ def test_a_muted_leader_is_replaced_and_follows_because_it_still_receives(cluste
 
 
 @pytest.mark.slow
-def test_a_deaf_leader_acknowledges_nothing_and_steps_down(cluster: DemoCluster) -> None:
+def test_a_deaf_leader_acknowledges_nothing_and_steps_down(cluster):
     leader = leader_of(cluster)
     cluster.deafen(leader)
     refused = put(leader, "on-the-deaf")
@@ -322,7 +319,7 @@ def test_a_deaf_leader_acknowledges_nothing_and_steps_down(cluster: DemoCluster)
 
 
 @pytest.mark.slow
-def test_a_deaf_follower_does_not_disturb_the_others(cluster: DemoCluster) -> None:
+def test_a_deaf_follower_does_not_disturb_the_others(cluster):
     leader = leader_of(cluster)
     follower = others(cluster, leader)[0]
     before = health(leader)
@@ -336,7 +333,7 @@ def test_a_deaf_follower_does_not_disturb_the_others(cluster: DemoCluster) -> No
 
 
 @pytest.mark.slow
-def test_slow_links_delay_writes_and_lossy_ones_lose_none(cluster: DemoCluster) -> None:
+def test_slow_links_delay_writes_and_lossy_ones_lose_none(cluster):
     leader = leader_of(cluster)
     began = time.monotonic()
     for url in others(cluster, leader):

@@ -1,7 +1,5 @@
 """Times, addresses and bodies in .NET's forms."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime
 
@@ -21,13 +19,13 @@ from confman_tui.demo import body, dotnet
         (17_000_000_000_300_000, "2023-11-14T22:13:20.03+00:00", "2023-11-14T22:13:20.03+00:00"),
     ],
 )
-def test_times(ticks: int, written: str, stored: str) -> None:
+def test_times(ticks, written, stored):
     assert dotnet.written_time(ticks) == written
     assert dotnet.stored_time(ticks) == stored
 
 
 @given(st.integers(0, 2 * 10**16))
-def test_times_are_read_back(ticks: int) -> None:
+def test_times_are_read_back(ticks):
     text = dotnet.stored_time(ticks)
     assert not re.search(r"\.\d*0\+", text)
     assert int(datetime.fromisoformat(text).timestamp() * 1000 + 0.5) == ticks // 10_000
@@ -45,7 +43,7 @@ def test_times_are_read_back(ticks: int) -> None:
         ("/a+b", "/a+b"),
     ],
 )
-def test_paths_are_unescaped_but_for_the_slash(raw: str, path: str) -> None:
+def test_paths_are_unescaped_but_for_the_slash(raw, path):
     assert dotnet.decoded_path(raw) == path
 
 
@@ -63,12 +61,12 @@ def test_paths_are_unescaped_but_for_the_slash(raw: str, path: str) -> None:
         ("/a\r\nX: y", "", "http://h/a%0D%0AX: y"),
     ],
 )
-def test_locations(path: str, query: str, location: str | None) -> None:
+def test_locations(path, query, location):
     assert dotnet.location("http://h", path, query) == location
 
 
 @given(st.text(), st.text(alphabet=st.characters(max_codepoint=0x7F)))
-def test_a_location_is_always_a_legal_header(path: str, query: str) -> None:
+def test_a_location_is_always_a_legal_header(path, query):
     location = dotnet.location("http://h", "/" + path, query.replace("\n", "").replace("\r", ""))
     if location is not None:
         assert location.isascii()
@@ -77,7 +75,7 @@ def test_a_location_is_always_a_legal_header(path: str, query: str) -> None:
 
 
 @given(st.binary(max_size=60) | st.text(alphabet='{}[]":,valuetype 01\n\\', max_size=40).map(str.encode))
-def test_any_body_is_read_or_refused_with_errors(data: bytes) -> None:
+def test_any_body_is_read_or_refused_with_errors(data):
     fields: dict[str, str | None] = {}
     errors: body.Errors = {}
     try:
@@ -92,10 +90,10 @@ def test_any_body_is_read_or_refused_with_errors(data: bytes) -> None:
 
 
 @pytest.mark.parametrize("content_type", ["application/json", "Application/JSON ; charset=utf-8", "text/json"])
-def test_json_content_types(content_type: str) -> None:
+def test_json_content_types(content_type):
     assert body.JSON_TYPE.match(content_type)
 
 
 @pytest.mark.parametrize("content_type", ["", "text/plain", "application/jsonx", "application/x-www-form-urlencoded"])
-def test_other_content_types(content_type: str) -> None:
+def test_other_content_types(content_type):
     assert not body.JSON_TYPE.match(content_type)

@@ -1,18 +1,12 @@
 """With ``--demo-fsync``, data is on the disk before a message about it is sent; without, nothing is synced."""
 
-from __future__ import annotations
-
-from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
-from pathlib import Path
-from typing import Any
 
 import pytest
 from pysyncobj.node import Node
 
 from confman_tui.demo import disk
 from confman_tui.demo.journal import NodeJournal
-from confman_tui.demo.log_matching import Message
 from confman_tui.demo.raft import RaftNode
 from confman_tui.demo.raft_model import RaftSettings, WriteResult
 from confman_tui.demo.snapshot import Snapshots
@@ -24,12 +18,12 @@ TIMEOUTS_S = (0.05, 0.1)
 
 
 @pytest.fixture
-def happened(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+def happened(monkeypatch):
     """Records the sequence of writes, syncs and sent messages, and also carries them out."""
     events: list[str] = []
 
-    def noting(what: str, function: Callable[..., None]) -> Callable[..., None]:
-        def work(*arguments: Any) -> None:
+    def noting(what, function):
+        def work(*arguments):
             function(*arguments)
             events.append(what)
 
@@ -40,7 +34,7 @@ def happened(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return events
 
 
-def test_entries_are_synced_once_for_all_that_came_together(tmp_path: Path, happened: list[str]) -> None:
+def test_entries_are_synced_once_for_all_that_came_together(tmp_path, happened):
     journal = NodeJournal(tmp_path, fsync=True)
     happened.clear()
     for index in range(1, 4):
@@ -52,14 +46,14 @@ def test_entries_are_synced_once_for_all_that_came_together(tmp_path: Path, happ
     assert len(happened) == 4, "there was nothing to do"
 
 
-def test_term_and_vote_are_synced_before_the_call_returns(tmp_path: Path, happened: list[str]) -> None:
+def test_term_and_vote_are_synced_before_the_call_returns(tmp_path, happened):
     journal = NodeJournal(tmp_path, fsync=True)
     happened.clear()
     journal.setCurrentTerm(2, "node-1")
     assert happened == ["written", "synced", "folder synced"]
 
 
-def test_the_mark_never_runs_ahead_of_the_disk(tmp_path: Path, happened: list[str]) -> None:
+def test_the_mark_never_runs_ahead_of_the_disk(tmp_path, happened):
     """A loss of power takes an entry that was not synced: the file without it must be a whole one."""
     journal = NodeJournal(tmp_path, fsync=True)
     journal.add(command("a"), 1, 1)
@@ -71,7 +65,7 @@ def test_the_mark_never_runs_ahead_of_the_disk(tmp_path: Path, happened: list[st
     assert [entry[1] for entry in NodeJournal(tmp_path, fsync=True)[:]] == [1]
 
 
-def test_a_shortened_journal_is_synced_before_it_takes_the_old_ones_place(tmp_path: Path, happened: list[str]) -> None:
+def test_a_shortened_journal_is_synced_before_it_takes_the_old_ones_place(tmp_path, happened):
     journal = NodeJournal(tmp_path, fsync=True)
     for index in range(1, 6):
         journal.add(command("v"), index, 1)
@@ -84,7 +78,7 @@ def test_a_shortened_journal_is_synced_before_it_takes_the_old_ones_place(tmp_pa
     assert happened == ["synced"], "the mark goes back before the file becomes shorter"
 
 
-async def test_a_snapshot_is_synced_before_it_takes_the_old_ones_place(tmp_path: Path, happened: list[str]) -> None:
+async def test_a_snapshot_is_synced_before_it_takes_the_old_ones_place(tmp_path, happened):
     store = Store()
     store._COMMANDS["put_entry"](store, "n", "k", "v", "string", "t", "me")
     snapshots = Snapshots(store, tmp_path / "s", fsync=True)
@@ -99,9 +93,7 @@ async def test_a_snapshot_is_synced_before_it_takes_the_old_ones_place(tmp_path:
 
 
 @asynccontextmanager
-async def raft_node(
-    folder: Path, monkeypatch: pytest.MonkeyPatch, *, fsync: bool, peers: tuple[str, ...] = ()
-) -> AsyncIterator[RaftNode]:
+async def raft_node(folder, monkeypatch, *, fsync, peers=()):
     """A real node in this process; its peers are not there."""
     monkeypatch.chdir(folder)
     node = RaftNode(RaftSettings("node-1", peers, TIMEOUTS_S, 1000, True, fsync), Store())
@@ -113,11 +105,11 @@ async def raft_node(
 
 
 @pytest.fixture
-def order(happened: list[str], monkeypatch: pytest.MonkeyPatch) -> list[str]:
+def order(happened, monkeypatch):
     """The same with what the node sends to `node-2`, which takes everything."""
     from confman_tui.demo.links import Links
 
-    def send(links: Links, node: object, message: Message) -> bool:
+    def send(links, node, message):
         links.before_sending(Node("node-2"), message)
         happened.append(message["type"])
         return True
@@ -127,9 +119,7 @@ def order(happened: list[str], monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 
 @pytest.mark.parametrize("fsync", [True, False])
-async def test_a_write_is_answered_after_the_sync(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, happened: list[str], fsync: bool
-) -> None:
+async def test_a_write_is_answered_after_the_sync(tmp_path, monkeypatch, happened, fsync):
     async with raft_node(tmp_path, monkeypatch, fsync=fsync) as node:
         await until(lambda: node.status.serving, "the only node leads")
         happened.clear()
@@ -147,9 +137,7 @@ async def test_a_write_is_answered_after_the_sync(
 
 
 @pytest.mark.parametrize("fsync", [True, False])
-async def test_a_follower_syncs_before_it_answers_and_before_it_votes(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, order: list[str], fsync: bool
-) -> None:
+async def test_a_follower_syncs_before_it_answers_and_before_it_votes(tmp_path, monkeypatch, order, fsync):
     async with raft_node(tmp_path, monkeypatch, fsync=fsync, peers=("node-2", "node-3")) as node:
         leader = node._links.peers["node-2"]
         order.clear()
@@ -170,9 +158,7 @@ async def test_a_follower_syncs_before_it_answers_and_before_it_votes(
         assert answered == ["written"] * 3 + ["next_node_idx"]
 
 
-async def test_a_node_that_could_not_take_the_leaders_snapshot_is_not_ready(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, order: list[str]
-) -> None:
+async def test_a_node_that_could_not_take_the_leaders_snapshot_is_not_ready(tmp_path, monkeypatch, order):
     import httpx
 
     from confman_tui.demo.api import application

@@ -13,7 +13,7 @@ from tests.support.waiting import DEADLINE_S
 PING: Message = {"type": "ping"}
 
 
-def test_nothing_is_wrong_at_first_and_after_healing() -> None:
+def test_nothing_is_wrong_at_first_and_after_healing():
     links, sent = Impairment(), list[Message]()
     for _ in range(2):
         links.send(sent.append, PING)
@@ -28,11 +28,11 @@ def test_nothing_is_wrong_at_first_and_after_healing() -> None:
         links.heal()
 
 
-async def _late() -> None:
+async def _late():
     links, sent = Impairment(), list[tuple[float, Message]]()
     came = asyncio.Event()
 
-    def take(message: Message) -> None:
+    def take(message):
         sent.append((time.monotonic(), message))
         came.set()
 
@@ -62,11 +62,11 @@ async def _late() -> None:
     assert len(sent) == 2
 
 
-def test_delayed_messages_keep_their_order_and_are_sent_at_once_when_healed() -> None:
+def test_delayed_messages_keep_their_order_and_are_sent_at_once_when_healed():
     asyncio.run(_late())
 
 
-def test_a_share_is_lost_and_never_the_part_of_a_snapshot() -> None:
+def test_a_share_is_lost_and_never_the_part_of_a_snapshot():
     links = Impairment()
     links.add(Impair(loss=0.2))
     lost = sum(links.loses_incoming(PING) for _ in range(5000))

@@ -1,7 +1,5 @@
 """The journal against a plain list, through kills at any moment; and its agreement with a snapshot."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from pathlib import Path
@@ -29,56 +27,56 @@ class JournalMachine(RuleBasedStateMachine):
     """What PySyncObj does to a journal, with kills in between: the file is opened again without having been closed."""
 
     @initialize()
-    def open(self) -> None:
+    def open(self):
         self.folder = Path(tempfile.mkdtemp())
         self.journal = NodeJournal(self.folder)
         self.entries: list[RaftEntry] = []
         self.term, self.next = 0, 1
         self.vote: str | None = None
 
-    def teardown(self) -> None:
+    def teardown(self):
         if hasattr(self, "folder"):
             self.journal._destroy()
             shutil.rmtree(self.folder)
 
     @rule(command=commands, term=st.integers(0, 2**40))
-    def add(self, command: bytes, term: int) -> None:
+    def add(self, command, term):
         self.journal.add(command, self.next, term)
         self.entries.append((command, self.next, term))
         self.next += 1
 
     @rule(at=st.integers(0, 30))
-    def cut_the_end(self, at: int) -> None:
+    def cut_the_end(self, at):
         self.journal.deleteEntriesFrom(at)
         del self.entries[at:]
         self.next = self.entries[-1][1] + 1 if self.entries else self.next
 
     @rule(at=st.integers(0, 30))
-    def drop_the_beginning(self, at: int) -> None:
+    def drop_the_beginning(self, at):
         self.journal.deleteEntriesTo(at)
         del self.entries[:at]
 
     @rule()
-    def clear(self) -> None:
+    def clear(self):
         self.journal.clear()
         self.entries.clear()
 
     @rule(term=st.integers(0, 2**40), vote=st.sampled_from([None, "node-1", "node-2"]))
-    def vote_for(self, term: int, vote: str | None) -> None:
+    def vote_for(self, term, vote):
         self.journal.setCurrentTerm(term, vote)
         self.term, self.vote = term, vote
 
     @rule(index=st.integers(1, 100))
-    def commit(self, index: int) -> None:
+    def commit(self, index):
         self.journal.setRaftCommitIndex(index)
 
     @rule()
-    def kill_and_start_again(self) -> None:
+    def kill_and_start_again(self):
         self.journal = NodeJournal(self.folder)
 
     @precondition(lambda self: self.entries)
     @rule(data=st.data())
-    def kill_while_an_entry_is_written(self, data: st.DataObject) -> None:
+    def kill_while_an_entry_is_written(self, data):
         """Only a beginning of the next record got into the file."""
         whole = record((data.draw(commands), self.next, 1))
         part = data.draw(st.integers(0, len(whole) - 1))
@@ -87,7 +85,7 @@ class JournalMachine(RuleBasedStateMachine):
         self.journal = NodeJournal(self.folder)
 
     @invariant()
-    def holds_what_was_added(self) -> None:
+    def holds_what_was_added(self):
         if not hasattr(self, "journal"):
             return
         assert self.journal[:] == self.entries
@@ -104,7 +102,7 @@ TestJournalMachine = JournalMachine.TestCase
 TestJournalMachine.settings = settings(max_examples=60, stateful_step_count=30, deadline=None)
 
 
-def test_commit_index_is_kept_by_the_timer(tmp_path: Path) -> None:
+def test_commit_index_is_kept_by_the_timer(tmp_path):
     journal = NodeJournal(tmp_path)
     for index in range(1, 6):
         journal.add(command("v"), index, 1)
@@ -120,9 +118,7 @@ def test_commit_index_is_kept_by_the_timer(tmp_path: Path) -> None:
     other_term=st.booleans(),
 )
 @settings(max_examples=60, deadline=None)
-def test_a_journal_keeps_what_is_after_the_snapshot(
-    length: int, snapshot_at: int, begins: int, other_term: bool
-) -> None:
+def test_a_journal_keeps_what_is_after_the_snapshot(length, snapshot_at, begins, other_term):
     """The node was killed after the snapshot was in place and before the journal was shortened."""
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
@@ -137,7 +133,7 @@ def test_a_journal_keeps_what_is_after_the_snapshot(
         assert [entry[1] for entry in journal[:]] == list(range(first, begins + length))
 
 
-def test_a_snapshot_holds_everything(tmp_path: Path) -> None:
+def test_a_snapshot_holds_everything(tmp_path):
     store = Store()
     do = store._COMMANDS
     do["put_namespace"](store, "a", None, "o", "t1")
@@ -156,13 +152,13 @@ def test_a_snapshot_holds_everything(tmp_path: Path) -> None:
     assert [row[:2] for row in copy.entries()] == [("stray", "k")]
 
 
-def test_a_file_that_is_no_snapshot_is_refused(tmp_path: Path) -> None:
+def test_a_file_that_is_no_snapshot_is_refused(tmp_path):
     (tmp_path / "s").write_bytes(b"PK")
     with pytest.raises(DamagedError, match="ends 22 bytes too soon"):
         Snapshots(Store(), tmp_path / "s").load()
 
 
-def filled(count: int) -> Store:
+def filled(count):
     store = Store()
     for number in range(count):
         store._COMMANDS["put_entry"](store, "n", f"k{number}", "v" * 100, "string", "t", "me")
@@ -180,7 +176,7 @@ def filled(count: int) -> Store:
         max_size=40,
     )
 )
-def test_a_store_knows_how_much_it_holds(commands: list[tuple[str, str, str, str]]) -> None:
+def test_a_store_knows_how_much_it_holds(commands):
     store, copy = Store(), Store()
     for name, space, key, value in commands:
         arguments = {
@@ -196,7 +192,7 @@ def test_a_store_knows_how_much_it_holds(commands: list[tuple[str, str, str, str
     assert copy.characters == store.characters
 
 
-def test_a_slice_of_a_snapshot_is_no_larger_than_a_node_can_spare() -> None:
+def test_a_slice_of_a_snapshot_is_no_larger_than_a_node_can_spare():
     """200 values of 1 MB in one slice would silence a node until the others elect another leader."""
     store = Store()
     for number in range(12):
@@ -207,7 +203,7 @@ def test_a_slice_of_a_snapshot_is_no_larger_than_a_node_can_spare() -> None:
     assert [len(rows) for rows in slices(filled(SLICE_ROWS + 1).rows()[1])] == [SLICE_ROWS, 1]
 
 
-async def test_writes_meanwhile_are_not_in_the_snapshot(tmp_path: Path) -> None:
+async def test_writes_meanwhile_are_not_in_the_snapshot(tmp_path):
     store = filled(3 * SLICE_ROWS)
     snapshots = Snapshots(store, tmp_path / "s")
     snapshots.serialize((None, Y, X, None), 1)
@@ -220,9 +216,7 @@ async def test_writes_meanwhile_are_not_in_the_snapshot(tmp_path: Path) -> None:
     assert copy.entries() == filled(3 * SLICE_ROWS).entries()
 
 
-async def test_a_snapshot_travels_in_parts_and_a_lost_part_spoils_it(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_snapshot_travels_in_parts_and_a_lost_part_spoils_it(tmp_path, monkeypatch):
     monkeypatch.setattr("confman_tui.demo.snapshot.PART_BYTES", 1000)
     sender = Snapshots(filled(100), tmp_path / "s")
     assert sender.getTransmissionData("node") is None, "there is none yet"
@@ -231,7 +225,7 @@ async def test_a_snapshot_travels_in_parts_and_a_lost_part_spoils_it(
     copy = Store()
     taker = Snapshots(copy, tmp_path / "t")
 
-    def send(lose: int) -> bool:
+    def send(lose):
         number, whole, ended = 0, False, False
         while not ended:
             part = sender.getTransmissionData("node")
@@ -253,7 +247,7 @@ async def test_a_snapshot_travels_in_parts_and_a_lost_part_spoils_it(
     assert copy.entries() == filled(100).entries()
 
 
-async def test_a_snapshot_that_can_not_be_written_is_tried_again_later(tmp_path: Path) -> None:
+async def test_a_snapshot_that_can_not_be_written_is_tried_again_later(tmp_path):
     snapshots = Snapshots(filled(1), tmp_path / "nowhere" / "s")
     data = (None, Y, X, None)
     snapshots.serialize(data, 1)

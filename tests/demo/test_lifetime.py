@@ -1,7 +1,5 @@
 """Nodes end with the program in every case, and nothing is left behind."""
 
-from __future__ import annotations
-
 import json
 import os
 import random
@@ -12,7 +10,6 @@ import subprocess
 import sys
 import threading
 from pathlib import Path
-from typing import Any
 
 import psutil
 import pytest
@@ -42,7 +39,7 @@ sys.stdout.flush()
 """
 
 
-def started(rest: str, tmp_path: Path) -> tuple[subprocess.Popen[str], dict[str, Any]]:
+def started(rest, tmp_path):
     """A program with a running cluster, and what it says of it."""
     program = subprocess.Popen(
         [sys.executable, "-c", PROGRAM + rest],
@@ -57,7 +54,7 @@ def started(rest: str, tmp_path: Path) -> tuple[subprocess.Popen[str], dict[str,
     return program, described
 
 
-def test_with_sigkill_of_the_program_nothing_survives_not_even_a_paused_node(tmp_path: Path) -> None:
+def test_with_sigkill_of_the_program_nothing_survives_not_even_a_paused_node(tmp_path):
     program, described = started("signal.pause()", tmp_path)
     program.kill()
     program.wait()
@@ -67,7 +64,7 @@ def test_with_sigkill_of_the_program_nothing_survives_not_even_a_paused_node(tmp
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("end", ["", "raise RuntimeError('a defect')", "cluster.stop(); cluster.stop()"])
-def test_a_program_that_ends_leaves_nothing(tmp_path: Path, end: str) -> None:
+def test_a_program_that_ends_leaves_nothing(tmp_path, end):
     program, described = started(end, tmp_path)
     program.wait(DEADLINE_S)
     assert not any(runs(pid) for pid in described["pids"])
@@ -85,7 +82,7 @@ sys.exit(run_foreground(DemoCluster(1, "auto", election_timeout_ms=(200, 400)), 
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
-def test_foreground_says_how_to_use_it_and_ends_in_order(tmp_path: Path, number: signal.Signals) -> None:
+def test_foreground_says_how_to_use_it_and_ends_in_order(tmp_path, number):
     program = subprocess.Popen(
         [sys.executable, "-c", FOREGROUND],
         stdout=subprocess.PIPE,
@@ -116,7 +113,7 @@ def test_foreground_says_how_to_use_it_and_ends_in_order(tmp_path: Path, number:
     assert list(tmp_path.iterdir()) == []
 
 
-def test_nodes_are_in_sessions_of_their_own_and_carry_no_key() -> None:
+def test_nodes_are_in_sessions_of_their_own_and_carry_no_key():
     with DemoCluster(nodes=2, ports="auto") as cluster:
         for pid in cluster.pids.values():
             assert os.getsid(pid) == pid
@@ -124,7 +121,7 @@ def test_nodes_are_in_sessions_of_their_own_and_carry_no_key() -> None:
 
 
 @pytest.mark.heavy
-def test_a_node_that_ends_by_itself_is_reported_with_its_last_words(tmp_path: Path) -> None:
+def test_a_node_that_ends_by_itself_is_reported_with_its_last_words(tmp_path):
     cluster = DemoCluster(nodes=1, ports="auto", data_dir=tmp_path)
     with cluster:
         cluster.wait_ready(DEADLINE_S)
@@ -134,7 +131,7 @@ def test_a_node_that_ends_by_itself_is_reported_with_its_last_words(tmp_path: Pa
         cluster.wait_ready(DEADLINE_S)
 
 
-def test_free_ports_take_the_place_of_usual_ones_that_are_taken(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_free_ports_take_the_place_of_usual_ones_that_are_taken(monkeypatch):
     with socket.create_server(("127.0.0.1", 0)) as other:
         taken = other.getsockname()[1]
         monkeypatch.setattr("confman_tui.demo.ports.FIRST_PORT", taken)
@@ -146,7 +143,7 @@ def test_free_ports_take_the_place_of_usual_ones_that_are_taken(monkeypatch: pyt
     assert choose(3, None) == (6100, 6200, 6300)
 
 
-def test_a_taken_port_is_one_clear_sentence(tmp_path: Path) -> None:
+def test_a_taken_port_is_one_clear_sentence(tmp_path):
     with DemoCluster(nodes=1, ports="auto") as first:
         assert first.wait_ready(DEADLINE_S)
         port = int(first.urls[0].rpartition(":")[2])
@@ -171,12 +168,12 @@ def test_a_taken_port_is_one_clear_sentence(tmp_path: Path) -> None:
         ({"election_timeout_ms": (0, 150)}, "from 100"),
     ],
 )
-def test_wrong_arguments(arguments: dict[str, Any], words: str) -> None:
+def test_wrong_arguments(arguments, words):
     with pytest.raises(UsageError, match=words):
         DemoCluster(**arguments)
 
 
-def test_without_etcd_one_sentence_says_how_to_get_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_etcd_one_sentence_says_how_to_get_it(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(UsageError, match=r"no etcd on the PATH: .*apt install .*brew install .*conda install .*--etcd"):
         EtcdCluster()
@@ -185,7 +182,7 @@ def test_without_etcd_one_sentence_says_how_to_get_it(tmp_path: Path, monkeypatc
 
 
 @pytest.mark.heavy
-def test_kept_data_comes_back_on_other_ports(tmp_path: Path) -> None:
+def test_kept_data_comes_back_on_other_ports(tmp_path):
     path = "/api/v1/namespaces/kept/config/k"
     folder = tmp_path / "a folder" / ("long-" * 20)  # longer than a socket's path may be
     with DemoCluster(ports="auto", election_timeout_ms=(200, 400), data_dir=folder) as cluster:
@@ -199,7 +196,7 @@ def test_kept_data_comes_back_on_other_ports(tmp_path: Path) -> None:
     assert folder.exists()
 
 
-def test_a_folder_in_use_for_others_or_not_usable_is_refused(tmp_path: Path) -> None:
+def test_a_folder_in_use_for_others_or_not_usable_is_refused(tmp_path):
     folder = tmp_path / "data"
     with DemoCluster(nodes=1, ports="auto", data_dir=folder) as first:
         assert first.data_folder == folder
@@ -224,7 +221,7 @@ def test_a_folder_in_use_for_others_or_not_usable_is_refused(tmp_path: Path) -> 
         DemoCluster(ports="auto", data_dir=Path("/proc/nowhere")).start()
 
 
-def test_sweep_spares_folders_in_use_and_of_living_programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sweep_spares_folders_in_use_and_of_living_programs(tmp_path, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
     gone = subprocess.Popen([sys.executable, "-c", ""])
     gone.wait()
@@ -246,7 +243,7 @@ def test_sweep_spares_folders_in_use_and_of_living_programs(tmp_path: Path, monk
 
 
 @pytest.mark.heavy
-def test_a_port_taken_in_the_last_moment_is_the_same_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_port_taken_in_the_last_moment_is_the_same_sentence(monkeypatch):
     with DemoCluster(nodes=1, ports="auto") as first:
         assert first.wait_ready(DEADLINE_S)
         port = int(first.urls[0].rpartition(":")[2])
@@ -257,21 +254,21 @@ def test_a_port_taken_in_the_last_moment_is_the_same_sentence(monkeypatch: pytes
                 second.wait_ready(DEADLINE_S)
 
 
-def test_the_supervisor_loads_no_server_and_no_raft() -> None:
+def test_the_supervisor_loads_no_server_and_no_raft():
     program = "import sys, confman_tui.demo.supervisor, confman_tui.demo.foreground; print(*sys.modules)"
     modules = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True).stdout.split()
     assert not {"starlette", "uvicorn", "uvloop", "pysyncobj"} & set(modules)
 
 
 @pytest.mark.heavy
-def test_faults_from_many_threads_and_a_stop_among_them() -> None:
+def test_faults_from_many_threads_and_a_stop_among_them():
     cluster = DemoCluster(ports="auto", election_timeout_ms=(200, 400))
     cluster.start()
     cluster.wait_ready(DEADLINE_S)
     failures: list[BaseException] = []
     enough = threading.Event()
 
-    def harm(number: int) -> None:
+    def harm(number):
         chance = random.Random(number)
         faults = [cluster.kill, cluster.pause, cluster.resume, cluster.isolate, cluster.heal, cluster.restart]
         while not enough.is_set():
@@ -288,7 +285,7 @@ def test_faults_from_many_threads_and_a_stop_among_them() -> None:
         thread.start()
     seen: set[int] = set()
 
-    def many_seen() -> bool:
+    def many_seen():
         seen.update(cluster.pids.values())
         return len(seen) > 12
 
@@ -306,7 +303,7 @@ def test_faults_from_many_threads_and_a_stop_among_them() -> None:
 
 
 @pytest.mark.heavy
-def test_nodes_run_the_copy_of_the_package_that_started_them(tmp_path: Path) -> None:
+def test_nodes_run_the_copy_of_the_package_that_started_them(tmp_path):
     """From a checkout that is not installed, in its own folder."""
     shutil.copytree(Path(datafolder.__file__).parent.parent, tmp_path / "confman_tui")
     node = tmp_path / "confman_tui" / "demo" / "node.py"
@@ -322,7 +319,7 @@ def test_nodes_run_the_copy_of_the_package_that_started_them(tmp_path: Path) -> 
     assert "ended at once: copy (exit code 1)" in done.stderr
 
 
-def test_a_node_that_is_killed_while_it_starts_is_named_as_that() -> None:
+def test_a_node_that_is_killed_while_it_starts_is_named_as_that():
     with DemoCluster(1, "auto") as cluster:
         os.kill(cluster.pids[cluster.urls[0]], signal.SIGKILL)
         with pytest.raises(ClusterError, match="did not start: it was killed by SIGKILL"):

@@ -1,9 +1,6 @@
 """Raft's log matching put before PySyncObj: against what its handler does with a message, on all kinds of messages."""
 
-from __future__ import annotations
-
 import pickle
-from typing import Any
 
 import pytest
 from hypothesis import given, settings
@@ -11,10 +8,8 @@ from hypothesis import strategies as st
 
 from confman_tui.demo.log_matching import plain_loads, without_known_entries
 
-Entry = tuple[bytes, int, int]
 
-
-def pysyncobj_appends(log: list[Entry], message: dict[str, Any]) -> int | None:
+def pysyncobj_appends(log, message):
     """What PySyncObj 0.3.17 does with an `append_entries`: cut behind `prevLogIdx`, append. Gives the index it
     acknowledges, None when it does not."""
     if "prevLogIdx" not in message:
@@ -28,7 +23,7 @@ def pysyncobj_appends(log: list[Entry], message: dict[str, Any]) -> int | None:
 
 
 @st.composite
-def logs(draw: st.DrawFn) -> tuple[list[Entry], list[Entry], int]:
+def logs(draw):
     """A leader's log and a follower's, as Raft allows them: equal up to a point, different terms after it."""
     terms = sorted(draw(st.lists(st.integers(1, 4), min_size=1, max_size=12)))
     leader = [(b"L%d" % index, index, term) for index, term in enumerate(terms, 1)]
@@ -43,7 +38,7 @@ def logs(draw: st.DrawFn) -> tuple[list[Entry], list[Entry], int]:
     return leader, follower, own_term
 
 
-def common(leader: list[Entry], follower: list[Entry]) -> int:
+def common(leader, follower):
     """The index up to which two logs are the same."""
     same = 0
     for ours, theirs in zip(leader, follower, strict=False):
@@ -56,9 +51,7 @@ def common(leader: list[Entry], follower: list[Entry]) -> int:
 @pytest.mark.heavy
 @given(both=logs(), data=st.data())
 @settings(max_examples=400, deadline=None)
-def test_any_messages_in_any_order_never_cost_a_matching_entry(
-    both: tuple[list[Entry], list[Entry], int], data: st.DataObject
-) -> None:
+def test_any_messages_in_any_order_never_cost_a_matching_entry(both, data):
     leader, follower, term = both
     # As a leader does first of all, it appends an entry of its own term.
     if leader[-1][2] != term:
@@ -94,13 +87,13 @@ def test_any_messages_in_any_order_never_cost_a_matching_entry(
     assert follower == leader
 
 
-def test_entries_from_before_the_log_begins_are_left_to_pysyncobj() -> None:
+def test_entries_from_before_the_log_begins_are_left_to_pysyncobj():
     log = [(b"a", 5, 1), (b"b", 6, 1)]
     message = {"type": "append_entries", "term": 1, "prevLogIdx": 3, "prevLogTerm": 1, "entries": [], "commit_index": 0}
     assert without_known_entries(log, message).deliver is message
 
 
-def test_a_message_between_nodes_can_not_run_code() -> None:
+def test_a_message_between_nodes_can_not_run_code():
     assert plain_loads(pickle.dumps({"a": [(b"c", 1, 2)], "b": None})) == {"a": [(b"c", 1, 2)], "b": None}
     with pytest.raises(pickle.UnpicklingError, match="no place"):
         plain_loads(pickle.dumps(print))

@@ -1,15 +1,10 @@
 """The metrics of the demo cluster's nodes: in the real cluster's format, and true."""
 
-from __future__ import annotations
-
-from pathlib import Path
-
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 from pysyncobj.node import Node
 
 from confman_tui.cluster.metrics.exposition import parse
-from confman_tui.cluster.metrics.totals import NodeTotals
 from confman_tui.demo import heartbeats
 from confman_tui.demo.heartbeats import HeartbeatRounds
 from confman_tui.demo.metrics import NodeMetrics
@@ -23,7 +18,7 @@ from tests.support.waiting import wait_for
 ADDRESSES = {"a": "http://127.0.0.1:1", "b": "http://127.0.0.1:2", "c": "http://127.0.0.1:3"}
 
 
-def forms(text: str) -> dict[str, set[tuple[str, frozenset[str]]]]:
+def forms(text):
     """Of each family: its type, and the names and label names of its series."""
     families = text_string_to_metric_families(text)
     return {
@@ -32,7 +27,7 @@ def forms(text: str) -> dict[str, set[tuple[str, frozenset[str]]]]:
     }
 
 
-def test_all_metrics_of_a_node_have_the_recorded_format() -> None:
+def test_all_metrics_of_a_node_have_the_recorded_format():
     metrics = NodeMetrics()
     for role in (names.TO_CANDIDATE, names.TO_LEADER, names.TO_FOLLOWER):
         metrics.became(role)
@@ -53,7 +48,7 @@ def test_all_metrics_of_a_node_have_the_recorded_format() -> None:
     assert (read.flushes.total_ms, read.deleted_bytes) == (30.0, 4096)
 
 
-def test_a_round_lasts_until_a_majority_has_answered(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_round_lasts_until_a_majority_has_answered(monkeypatch):
     now = 0.0
     monkeypatch.setattr(heartbeats, "clock", lambda: now)
     metrics, b, c = NodeMetrics(), Node("b"), Node("c")
@@ -76,11 +71,11 @@ def test_a_round_lasts_until_a_majority_has_answered(monkeypatch: pytest.MonkeyP
 
 
 @pytest.mark.heavy
-def test_a_cluster_reports_its_elections_heartbeats_and_flushes(tmp_path: Path) -> None:
+def test_a_cluster_reports_its_elections_heartbeats_and_flushes(tmp_path):
     with DemoCluster(ports="auto", fsync=True) as cluster:
         leader = wait_agreed(cluster)
 
-        def metrics_of(url: str) -> NodeTotals:
+        def metrics_of(url):
             answer: Answer = ask(url, "GET", "/metrics", headers={})
             assert answer.headers["content-type"] == names.CONTENT_TYPE
             return parse(answer.body.encode(), CONFMAN.metrics.series)

@@ -1,9 +1,6 @@
 """What was acknowledged survives SIGKILL: of each node in turn, of all at once, with log compaction under it."""
 
-from __future__ import annotations
-
 import random
-from pathlib import Path
 
 import pytest
 
@@ -21,23 +18,23 @@ SOON_COMPACTED = 400
 """Log entries after which a snapshot is made: several times in each of these tests."""
 
 
-def wait_written(writers: Writers, more: int, deadline_s: float = 20.0) -> None:
+def wait_written(writers, more, deadline_s=20.0):
     goal = len(writers.acknowledged) + more
     wait_for(lambda: len(writers.acknowledged) >= goal, f"{more} more acknowledged writes", deadline_s)
 
 
-def kill_all(cluster: DemoCluster) -> None:
+def kill_all(cluster):
     for url in cluster.urls:
         cluster.kill(url)
 
 
-def restart_all(cluster: DemoCluster) -> None:
+def restart_all(cluster):
     for url in cluster.urls:
         cluster.restart(url)
 
 
 @pytest.mark.slow
-def test_each_node_in_turn_and_all_at_once_are_killed_under_writes() -> None:
+def test_each_node_in_turn_and_all_at_once_are_killed_under_writes():
     with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=SOON_COMPACTED) as cluster:
         wait_agreed(cluster)
         with Writers(cluster.urls) as writers:
@@ -64,7 +61,7 @@ def test_each_node_in_turn_and_all_at_once_are_killed_under_writes() -> None:
 
 
 @pytest.mark.slow
-def test_all_killed_at_once_again_and_again_during_compaction(tmp_path: Path) -> None:
+def test_all_killed_at_once_again_and_again_during_compaction(tmp_path):
     acknowledged: list[str] = []
     with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=40, data_dir=tmp_path) as cluster:
         for round_ in range(4):
@@ -79,7 +76,7 @@ def test_all_killed_at_once_again_and_again_during_compaction(tmp_path: Path) ->
 
 
 @pytest.mark.heavy
-def test_versions_and_creation_times_survive_compaction_and_restart() -> None:
+def test_versions_and_creation_times_survive_compaction_and_restart():
     base = "/api/v1/namespaces/kept"
     with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=20) as cluster:
         leader = wait_agreed(cluster)
@@ -99,7 +96,7 @@ def test_versions_and_creation_times_survive_compaction_and_restart() -> None:
 
 
 @pytest.mark.heavy
-def test_a_kill_between_snapshot_and_shortened_journal_costs_nothing(tmp_path: Path) -> None:
+def test_a_kill_between_snapshot_and_shortened_journal_costs_nothing(tmp_path):
     """The moment is too short to hit: the snapshot is made afterwards, from the journal, as the node would have."""
     with DemoCluster(nodes=1, ports="auto", election_timeout_ms=FAST, data_dir=tmp_path) as cluster:
         url = wait_agreed(cluster)
@@ -120,7 +117,7 @@ def test_a_kill_between_snapshot_and_shortened_journal_costs_nothing(tmp_path: P
 
 
 @pytest.mark.heavy
-def test_a_node_that_was_away_gets_a_snapshot_and_the_rest() -> None:
+def test_a_node_that_was_away_gets_a_snapshot_and_the_rest():
     with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=SOON_COMPACTED) as cluster:
         leader = wait_agreed(cluster)
         away = next(url for url in cluster.urls if url != leader)
@@ -135,7 +132,7 @@ def test_a_node_that_was_away_gets_a_snapshot_and_the_rest() -> None:
 
 @pytest.mark.slow
 @pytest.mark.timeout(600)
-def test_no_acknowledged_write_is_lost_in_many_kills() -> None:
+def test_no_acknowledged_write_is_lost_in_many_kills():
     """At least 25 kills, of the leader mostly, and of all nodes now and then."""
     chance = random.Random(7)
     kills = 0

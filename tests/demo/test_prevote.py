@@ -1,7 +1,5 @@
 """Who may stand for election, and who says yes to whom."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 import pytest
@@ -20,21 +18,21 @@ class FakeInside:
 
 
 class FakeLinks:
-    def __init__(self, *names: str) -> None:
+    def __init__(self, *names):
         self.peers = {name: Node(name) for name in names}
         self.sent: list[tuple[str, dict[str, Any]]] = []
 
-    def send(self, node: Node, message: dict[str, Any]) -> bool:
+    def send(self, node, message):
         self.sent.append((node.id, message))
         return True
 
 
-def made(*peers: str) -> tuple[PreVote, FakeInside, FakeLinks]:
+def made(*peers):
     inside, links = FakeInside(), FakeLinks(*peers)
     return PreVote(cast(SyncObjInternals, inside), cast(Links, links), (1.0, 3.0)), inside, links
 
 
-def test_it_stands_only_with_a_majority() -> None:
+def test_it_stands_only_with_a_majority():
     pre_vote, inside, links = made("b", "c", "d", "e")
     pre_vote.before_tick(9.9)
     assert (pre_vote.standing, links.sent) == (False, [])
@@ -52,7 +50,7 @@ def test_it_stands_only_with_a_majority() -> None:
     assert inside.election_deadline < 10.12, "now PySyncObj may stand"
 
 
-def test_it_asks_again_and_forgets_old_answers() -> None:
+def test_it_asks_again_and_forgets_old_answers():
     pre_vote, _, links = made("b", "c", "d", "e")
     pre_vote.before_tick(10.1)
     first = {"round": links.sent[-1][1]["round"]}
@@ -64,7 +62,7 @@ def test_it_asks_again_and_forgets_old_answers() -> None:
     assert pre_vote.standing
 
 
-def test_a_word_from_a_leader_ends_it() -> None:
+def test_a_word_from_a_leader_ends_it():
     pre_vote, inside, links = made("b", "c")
     pre_vote.before_tick(10.1)
     inside.election_deadline = 12.5  # as PySyncObj does when a leader sends something or it gives its vote
@@ -74,7 +72,7 @@ def test_a_word_from_a_leader_ends_it() -> None:
     assert inside.election_deadline == 12.5
 
 
-def test_who_agreed_before_there_was_a_leader_is_asked_again_when_that_one_is_silent() -> None:
+def test_who_agreed_before_there_was_a_leader_is_asked_again_when_that_one_is_silent():
     pre_vote, inside, links = made("b", "c")
     pre_vote.before_tick(10.1)
     pre_vote.on_granted(links.peers["b"], {"round": links.sent[-1][1]["round"]})
@@ -85,7 +83,7 @@ def test_who_agreed_before_there_was_a_leader_is_asked_again_when_that_one_is_si
     assert inside.election_deadline > 12.6, "PySyncObj must not stand yet"
 
 
-def test_a_single_node_needs_no_votes() -> None:
+def test_a_single_node_needs_no_votes():
     pre_vote, inside, _ = made()
     pre_vote.before_tick(10.1)
     assert inside.election_deadline < 10.1
@@ -103,9 +101,7 @@ def test_a_single_node_needs_no_votes() -> None:
         (1.0, False, 4, 1, True),
     ],
 )
-def test_a_node_agrees_when_its_leader_is_silent_and_the_log_is_no_worse(
-    heard_ago: float | None, leads: bool, term: int, index: int, agrees: bool
-) -> None:
+def test_a_node_agrees_when_its_leader_is_silent_and_the_log_is_no_worse(heard_ago, leads, term, index, agrees):
     pre_vote, _, links = made("b", "c")
     if heard_ago is not None:
         pre_vote.on_leader(20.0 - heard_ago)

@@ -1,10 +1,6 @@
 """A node whose term rose alone finds back to the others, and a leader of an old term steps down."""
 
-from __future__ import annotations
-
 import asyncio
-from collections.abc import AsyncIterator
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -20,11 +16,11 @@ from tests.support.waiting import until
 class Peers:
     """The two other nodes: they agree to everything, and follow no one but this node."""
 
-    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+    def __init__(self, monkeypatch):
         self.sent: list[dict[str, Any]] = []
         sent = self.sent
 
-        def send(links: Links, node: Any, message: dict[str, Any]) -> bool:
+        def send(links, node, message):
             sent.append(message)
             answers = {
                 "pre_vote": {"type": "pre_vote_granted", "round": message.get("round")},
@@ -38,16 +34,14 @@ class Peers:
 
 
 @pytest.fixture
-async def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[RaftNode]:
+async def node(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     node = RaftNode(RaftSettings("node-1", ("node-2", "node-3"), (0.05, 0.1), 1000, False), Store())
     yield node
     node.close()
 
 
-async def test_a_leader_of_an_old_term_learns_that_and_steps_down(
-    node: RaftNode, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_leader_of_an_old_term_learns_that_and_steps_down(node, monkeypatch):
     peers = Peers(monkeypatch)
     await node.open()
     for peer in node._links.peers.values():
@@ -68,8 +62,8 @@ async def test_a_leader_of_an_old_term_learns_that_and_steps_down(
 
 
 async def test_an_election_deadline_that_passes_within_a_tick_starts_no_election_that_nobody_agreed_to(
-    node: RaftNode, monkeypatch: pytest.MonkeyPatch
-) -> None:
+    node, monkeypatch
+):
     Peers(monkeypatch)
     for peer in node._links.peers.values():
         node._links._onNodeConnected(peer)

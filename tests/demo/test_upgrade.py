@@ -1,7 +1,5 @@
 """Data folders of earlier versions open whole, and an interrupted upgrade or a full disk loses nothing."""
 
-from __future__ import annotations
-
 import errno
 import json
 import shutil
@@ -22,11 +20,11 @@ STORED = Path(__file__).parent.parent / "data" / "stored"
 ENTRIES = json.loads((STORED / "demo-data.json").read_text())
 
 
-def copy_of(format: int, folder: Path) -> Path:
+def copy_of(format, folder):
     return shutil.copytree(STORED / f"demo-data-{format}", folder)
 
 
-def contents(folder: Path) -> list:
+def contents(folder):
     """What each node has stored: snapshot, log, term and vote."""
     found = []
     for node in sorted(folder.glob("node-*")):
@@ -37,12 +35,12 @@ def contents(folder: Path) -> list:
     return found
 
 
-def files(folder: Path) -> dict[str, bytes]:
+def files(folder):
     return {str(path): path.read_bytes() for path in folder.rglob("*") if path.is_file() and path.name != "lock"}
 
 
 @pytest.mark.parametrize("format", [1, 2])
-def test_every_entry_comes_back(format: int, tmp_path: Path) -> None:
+def test_every_entry_comes_back(format, tmp_path):
     folder = copy_of(format, tmp_path / "data")
     with DemoCluster(ports="auto", election_timeout_ms=(200, 500), data_dir=folder) as cluster:
         wait_agreed(cluster)
@@ -55,7 +53,7 @@ class Killed(BaseException):
     """The program is gone: from here on it changes no file."""
 
 
-def test_an_upgrade_that_is_killed_at_any_step_is_completed_later(tmp_path: Path) -> None:
+def test_an_upgrade_that_is_killed_at_any_step_is_completed_later(tmp_path):
     whole = copy_of(1, tmp_path / "whole")
     DataFolder.kept(whole, 3).close()
     expected = contents(whole)
@@ -89,13 +87,13 @@ def test_an_upgrade_that_is_killed_at_any_step_is_completed_later(tmp_path: Path
     assert steps > 20
 
 
-def test_a_full_disk_leaves_the_old_folder(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_a_full_disk_leaves_the_old_folder(monkeypatch, tmp_path):
     folder = copy_of(1, tmp_path / "data")
     before = files(folder)
     real = disk.write_all
     written = 0
 
-    def write(fd: int, data: bytes) -> None:
+    def write(fd, data):
         nonlocal written
         written += len(data)
         if written > 3_000:
@@ -112,7 +110,7 @@ def test_a_full_disk_leaves_the_old_folder(monkeypatch: pytest.MonkeyPatch, tmp_
 
 
 @pytest.mark.parametrize("file", ["journal", "snapshot", "meta.json"])
-def test_a_damaged_node_is_named_and_the_others_go_on_without_it(file: str, tmp_path: Path) -> None:
+def test_a_damaged_node_is_named_and_the_others_go_on_without_it(file, tmp_path):
     folder = copy_of(1, tmp_path / "data")
     damaged = folder / "node-2" / file
     damaged.write_bytes(damaged.read_bytes()[:30] + b"c" + damaged.read_bytes()[31:])
@@ -125,7 +123,7 @@ def test_a_damaged_node_is_named_and_the_others_go_on_without_it(file: str, tmp_
     assert len(contents(folder)) == 3
 
 
-def test_a_pickle_that_would_run_code_runs_none(tmp_path: Path) -> None:
+def test_a_pickle_that_would_run_code_runs_none(tmp_path):
     folder = copy_of(1, tmp_path / "data")
     trace = tmp_path / "trace"
     snapshot = folder / "node-1" / "snapshot"

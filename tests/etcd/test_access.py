@@ -1,18 +1,14 @@
 """Nodes that want a certificate and a user."""
 
-from __future__ import annotations
-
 import json
 import ssl
 from base64 import b64encode
 from functools import partial
 from http.client import HTTPSConnection
-from pathlib import Path
 
 import pytest
 
 from confman_tui.demo.etcd import EtcdCluster
-from confman_tui.demo.processes import Node
 from tests.support.program import run
 from tests.support.tls_cluster import Authority
 from tests.support.waiting import wait_for
@@ -23,22 +19,22 @@ pytestmark = pytest.mark.etcd
 class GuardedCluster(EtcdCluster):
     """Its clients need a certificate of this authority, and a name."""
 
-    def __init__(self, authority: Authority) -> None:
+    def __init__(self, authority):
         super().__init__(election_timeout_ms=(300, 600))
         self._authority = authority
         self.certificate = authority.issue()
 
     @property
-    def urls(self) -> tuple[str, ...]:
+    def urls(self):
         return tuple(url.replace("http:", "https:") for url in super().urls)
 
-    def _options(self, node: Node) -> dict[str, object]:
+    def _options(self, node):
         given = {"trusted-ca-file": self._authority.file, "cert-file": self.certificate, "key-file": self.certificate}
         # unlike simple tokens, these expire while they are in use
         tokens = {"auth-token": f"jwt,priv-key={self.certificate},sign-method=HS256,ttl=3s", "bcrypt-cost": 4}
         return {**super()._options(node), **given, **tokens, "client-cert-auth": "true"}
 
-    def post(self, path: str, **body: object) -> bool:
+    def post(self, path, **body):
         """Whether a node did it."""
         context = ssl.create_default_context(cafile=str(self._authority.file))
         context.load_cert_chain(self.certificate)
@@ -51,7 +47,7 @@ class GuardedCluster(EtcdCluster):
         finally:
             connection.close()
 
-    def want_users(self) -> None:
+    def want_users(self):
         """From now on; ``bench`` may read and write keys that begin with ``bench-``, and no others."""
         wait_for(partial(self.post, "role/add", name="bench"), "a leader")
         keys = {"key": b64encode(b"bench-").decode(), "range_end": b64encode(b"bench.").decode()}
@@ -62,7 +58,7 @@ class GuardedCluster(EtcdCluster):
         assert self.post("enable")
 
 
-def test_a_user_with_a_certificate_may_measure_and_others_are_told_what_is_missing(tmp_path: Path) -> None:
+def test_a_user_with_a_certificate_may_measure_and_others_are_told_what_is_missing(tmp_path):
     authority = Authority(tmp_path)
     with GuardedCluster(authority) as cluster:
         cluster.want_users()

@@ -1,11 +1,8 @@
 """The demo cluster of real etcd by itself: it survives faults, and nothing of it survives the program."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
@@ -20,7 +17,7 @@ pytestmark = pytest.mark.etcd
 SOON_MS = (300, 600)
 
 
-def test_nodes_come_back_after_faults_and_kept_data_on_other_ports(tmp_path: Path) -> None:
+def test_nodes_come_back_after_faults_and_kept_data_on_other_ports(tmp_path):
     with EtcdCluster(election_timeout_ms=SOON_MS, data_dir=tmp_path) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         first, second, _ = cluster.urls
@@ -57,7 +54,7 @@ signal.pause()
 
 
 @pytest.mark.parametrize("lacking", ["", "import ctypes; del ctypes.CDLL"])
-def test_with_sigkill_of_the_program_no_process_and_no_folder_survives(tmp_path: Path, lacking: str) -> None:
+def test_with_sigkill_of_the_program_no_process_and_no_folder_survives(tmp_path, lacking):
     """Also where the kernel does not end them, as on macOS."""
     (tmp_path / "sitecustomize.py").write_text(lacking)
     temporary = tmp_path / "temporary"

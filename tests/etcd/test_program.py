@@ -1,10 +1,7 @@
 """The whole program on three nodes of its own: what it measures, on the command line and on the screen."""
 
-from __future__ import annotations
-
 import asyncio
 import json
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -25,7 +22,7 @@ DEMO = {"demo": True, "system": "etcd", "demo-election-timeout": "300-600"}
 FLAGS = ["--demo", "--system", "etcd", "--demo-election-timeout", "300-600", "--json"]
 
 
-def document_of(arguments: list[str], home: Path) -> dict[str, Any]:
+def document_of(arguments, home):
     """What the program printed, once it ended without any complaint and left nothing."""
     for _ in range(DRILLS):
         started = StartedProgram([*arguments, *FLAGS], home)
@@ -41,7 +38,7 @@ def document_of(arguments: list[str], home: Path) -> dict[str, Any]:
     return document
 
 
-def test_the_five_scenarios_fail_and_lose_nothing(tmp_path: Path) -> None:
+def test_the_five_scenarios_fail_and_lose_nothing(tmp_path):
     rows = document_of(["--headless", "--duration", "1s"], tmp_path)["scenarios"]
     assert {row["name"]: row["failures"] for row in rows} == dict.fromkeys(SUITE, 0)
     for row in rows:
@@ -54,7 +51,7 @@ def test_the_five_scenarios_fail_and_lose_nothing(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("fault", ["kill", "pause"])
-def test_a_drill_is_judged_and_loses_nothing(tmp_path: Path, fault: str) -> None:
+def test_a_drill_is_judged_and_loses_nothing(tmp_path, fault):
     document = document_of(["drill", "--rounds", "1", "--fault", fault], tmp_path)
     (row,) = document["rounds"]
     assert row["judged"]
@@ -65,9 +62,7 @@ def test_a_drill_is_judged_and_loses_nothing(tmp_path: Path, fault: str) -> None
     assert (document["verification"]["lost"], document["verification"]["phantom"]) == (0, 0)
 
 
-async def test_on_the_screen_a_killed_leader_is_followed_by_another_and_comes_back(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_on_the_screen_a_killed_leader_is_followed_by_another_and_comes_back(tmp_path, monkeypatch):
     for kind in ("CONFIG_HOME", "STATE_HOME", "CACHE_HOME", "RUNTIME_DIR"):
         monkeypatch.setenv(f"XDG_{kind}", str(tmp_path / kind.lower()))
     prepare()
@@ -76,7 +71,7 @@ async def test_on_the_screen_a_killed_leader_is_followed_by_another_and_comes_ba
     app = ConfmanApp(session, UiOptions(tmp_path / "results"))
     state = app.state
 
-    def leader() -> str | None:
+    def leader():
         return state.view.leader if state.view is not None else None
 
     try:

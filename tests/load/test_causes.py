@@ -1,21 +1,16 @@
 """Each way in which a request can fail, from a real server's behaviour to its row in the files."""
 
-from __future__ import annotations
-
 import csv
 import socket
 import ssl
-from pathlib import Path
 
 import pytest
 
 from confman_tui.cluster.write_outcome import WriteOutcome
 from confman_tui.load import causes
-from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import Cause
 from confman_tui.settings.scenarios import Target
 from confman_tui.systems import CONFMAN
-from tests.support.confman_server import Server
 from tests.support.load_runs import Book, plan, replace, run, run_until_written
 
 UNKNOWN, REFUSED = WriteOutcome.UNKNOWN, WriteOutcome.REFUSED
@@ -34,9 +29,7 @@ UNKNOWN, REFUSED = WriteOutcome.UNKNOWN, WriteOutcome.REFUSED
         ("redirect", Cause.REDIRECTED_AGAIN, "redirected again", "redirected again", UNKNOWN),
     ],
 )
-def test_a_write_that_fails(
-    engine: Engine, server: Server, tmp_path: Path, mode: str, cause: Cause, text: str, row: str, fate: WriteOutcome
-) -> None:
+def test_a_write_that_fails(engine, server, tmp_path, mode, cause, text, row, fate):
     server.control(mode=mode)
     engine.set_targets(server.url, (server.url,))
     book = Book()
@@ -54,7 +47,7 @@ def test_a_write_that_fails(
     ]
 
 
-def test_a_read_that_fails_is_counted_as_a_read(engine: Engine, server: Server) -> None:
+def test_a_read_that_fails_is_counted_as_a_read(engine, server):
     server.control(mode="reset")
     engine.set_targets(None, (server.url,))
     outcome = run(engine, plan(users=2, write_share=0.0, target=Target.ANY))
@@ -63,7 +56,7 @@ def test_a_read_that_fails_is_counted_as_a_read(engine: Engine, server: Server) 
     assert outcome.failures_by_cause == {Cause.RESET: outcome.requests}
 
 
-def test_refused_connections_do_not_spin(engine: Engine) -> None:
+def test_refused_connections_do_not_spin(engine):
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         url = f"http://127.0.0.1:{closed.getsockname()[1]}"
@@ -77,7 +70,7 @@ def test_refused_connections_do_not_spin(engine: Engine) -> None:
     assert outcome.per_node == {url: outcome.requests}
 
 
-def test_a_node_that_never_answers_is_a_timeout_after_two_seconds(engine: Engine, server: Server) -> None:
+def test_a_node_that_never_answers_is_a_timeout_after_two_seconds(engine, server):
     server.control(mode="hang")
     engine.set_targets(server.url, (server.url,))
     book = Book()
@@ -89,7 +82,7 @@ def test_a_node_that_never_answers_is_a_timeout_after_two_seconds(engine: Engine
 
 
 @pytest.mark.parametrize("key", ["wrong-key", "confman_dev_reader"])
-def test_a_refused_key_is_a_write_that_did_not_happen(engine: Engine, server: Server, key: str) -> None:
+def test_a_refused_key_is_a_write_that_did_not_happen(engine, server, key):
     engine.set_targets(server.url, (server.url,))
     book = Book()
     outcome = run(engine, replace(plan(users=1), api_key=key), observer=book)
@@ -97,7 +90,7 @@ def test_a_refused_key_is_a_write_that_did_not_happen(engine: Engine, server: Se
     assert book.outcomes() == {REFUSED}
 
 
-def test_a_servers_text_is_made_harmless_and_bounded() -> None:
+def test_a_servers_text_is_made_harmless_and_bounded():
     body = b'{"title":"\\u001b[2J[red]' + b"x" * 500 + b'"}'
     failure = causes.of_outcome(500, CONFMAN.outcome(500, body), ":6200")
     assert failure.text.startswith("500 from :6200: [2J[red]xxx")
@@ -105,7 +98,7 @@ def test_a_servers_text_is_made_harmless_and_bounded() -> None:
     assert failure.text.isprintable()
 
 
-def test_a_server_that_makes_up_texts_fills_neither_memory_nor_files(engine: Engine, server: Server) -> None:
+def test_a_server_that_makes_up_texts_fills_neither_memory_nor_files(engine, server):
     # "hostile_title" puts the path, different for each key, into the title
     server.control(mode="hostile_title")
     engine.set_targets(server.url, (server.url,))
@@ -136,7 +129,7 @@ def test_a_server_that_makes_up_texts_fills_neither_memory_nor_files(engine: Eng
         (ssl.SSLError(1, "wrong version number: http://h/secret"), Cause.OTHER),
     ],
 )
-def test_errors_are_described_without_addresses(error: Exception, cause: Cause) -> None:
+def test_errors_are_described_without_addresses(error, cause):
     failure = causes.of_error(error)
     assert failure.cause is cause
     assert "http" not in failure.text

@@ -1,12 +1,9 @@
 """Writes are new and different each time, and the BENCH_ variables are taken or refused in words."""
 
-from __future__ import annotations
-
 import json
 import lzma
 import re
 import zlib
-from pathlib import Path
 
 import pytest
 from hypothesis import given
@@ -16,23 +13,23 @@ from confman_tui.cluster.key_registry import read_registry
 from confman_tui.cluster.write_outcome import value_digest
 from confman_tui.core.errors import UsageError
 from confman_tui.load.context import from_variables
-from confman_tui.load.entries import Write, WriteMaker
+from confman_tui.load.entries import WriteMaker
 from confman_tui.settings.payload_kinds import PayloadKind
 from tests.support.load_runs import plan, replace
 
 
 def maker(
-    payload: int,
+    payload,
     *,
-    namespaces: tuple[str, ...] = ("a",),
-    keys: tuple[tuple[str, str], ...] = (),
-    kind: PayloadKind = PayloadKind.RANDOM,
-) -> WriteMaker:
+    namespaces=("a",),
+    keys=(),
+    kind=PayloadKind.RANDOM,
+):
     the_plan = replace(plan(payload=payload), namespaces=namespaces, keys=keys, payload_kind=kind)
     return WriteMaker(the_plan, digests=True)
 
 
-def value_of(write: Write) -> str:
+def value_of(write):
     """The value that a write brings."""
     value = json.loads(write.request.body or b"")["value"]
     assert isinstance(value, str)
@@ -43,7 +40,7 @@ GOOD = {"BENCH_API_KEY": "k", "BENCH_NAMESPACES": "bench-small-000, bench-small-
 
 
 @given(kind=st.sampled_from(PayloadKind), payload=st.integers(0, 3000), count=st.integers(1, 50))
-def test_every_write_has_a_key_of_its_own_and_a_value_of_its_kind(kind: PayloadKind, payload: int, count: int) -> None:
+def test_every_write_has_a_key_of_its_own_and_a_value_of_its_kind(kind, payload, count):
     made = maker(payload, namespaces=("a", "b"), kind=kind)
     writes = [made.next() for _ in range(count)]
     values = [value_of(write) for write in writes]
@@ -63,7 +60,7 @@ def test_every_write_has_a_key_of_its_own_and_a_value_of_its_kind(kind: PayloadK
     assert all(write.request.path == f"/api/v1/namespaces/{write.namespace}/config/{write.key}" for write in writes)
 
 
-def test_two_runs_never_write_the_same_key_nor_one_that_was_seeded() -> None:
+def test_two_runs_never_write_the_same_key_nor_one_that_was_seeded():
     first = maker(100).next()
     token = int(first.key[4:9], 16)
     seeded = (("a", f"key-{(token + 1) % 16**5:05x}0000000"),)
@@ -71,25 +68,25 @@ def test_two_runs_never_write_the_same_key_nor_one_that_was_seeded() -> None:
     assert second.key[:9] not in (first.key[:9], seeded[0][1][:9])
 
 
-def test_a_megabyte_is_a_megabyte() -> None:
+def test_a_megabyte_is_a_megabyte():
     write = maker(1_000_000).next()
     value = value_of(write)
     assert len(value) == 1_000_000
     assert write.digest == value_digest(value)
 
 
-def values_of(kind: PayloadKind, size: int, count: int) -> list[bytes]:
+def values_of(kind, size, count):
     made = maker(size, kind=kind)
     return [value_of(made.next()).encode() for _ in range(count)]
 
 
-def test_random_values_can_be_compressed_no_further_than_base64_itself() -> None:
+def test_random_values_can_be_compressed_no_further_than_base64_itself():
     """A quarter is base64's, and nothing repeats within a run."""
     whole = b"".join(values_of(PayloadKind.RANDOM, 1024, 1000))
     assert 1 - len(lzma.compress(whole)) / len(whole) <= 0.28
 
 
-def test_json_compresses_as_configuration_does() -> None:
+def test_json_compresses_as_configuration_does():
     values = values_of(PayloadKind.JSON, 1024, 1000)
     whole, large = b"".join(values), values_of(PayloadKind.JSON, 20_000, 1)[0]
     assert 3 <= len(whole) / len(zlib.compress(whole)) <= 5
@@ -97,7 +94,7 @@ def test_json_compresses_as_configuration_does() -> None:
 
 
 @pytest.mark.parametrize("entry", [{"namespace": "n", "key": "k"}, ["n", "k"]], ids=["objects", "pairs"])
-def test_a_registry_is_read(tmp_path: Path, entry: object) -> None:
+def test_a_registry_is_read(tmp_path, entry):
     path = tmp_path / "keys.json"
     path.write_text(json.dumps([entry, entry]))
     assert read_registry(path) == (("n", "k"), ("n", "k"))
@@ -114,7 +111,7 @@ def test_a_registry_is_read(tmp_path: Path, entry: object) -> None:
         ('[["n", 3]]', "entry 1"),
     ],
 )
-def test_a_registry_that_is_none_is_refused(tmp_path: Path, text: str, said: str) -> None:
+def test_a_registry_that_is_none_is_refused(tmp_path, text, said):
     path = tmp_path / "keys.json"
     path.write_text(text)
     with pytest.raises(UsageError, match=said) as raised:
@@ -122,12 +119,12 @@ def test_a_registry_that_is_none_is_refused(tmp_path: Path, text: str, said: str
     assert str(path) in str(raised.value)
 
 
-def test_a_registry_that_is_not_there_is_refused(tmp_path: Path) -> None:
+def test_a_registry_that_is_not_there_is_refused(tmp_path):
     with pytest.raises(UsageError, match="can't be read: No such file"):
         read_registry(tmp_path / "none.json")
 
 
-def test_variables_are_taken() -> None:
+def test_variables_are_taken():
     shared = from_variables({**GOOD, "BENCH_PAYLOAD_SIZE": "10"}, "http://h:1/", reads=False, writes=True)
     write = shared.writes.next()
     assert write.namespace == "bench-small-000"
@@ -157,13 +154,13 @@ def test_variables_are_taken() -> None:
         ),
     ],
 )
-def test_variables_that_are_missing_or_wrong_are_named(variables: dict[str, str], said: str) -> None:
+def test_variables_that_are_missing_or_wrong_are_named(variables, said):
     with pytest.raises(UsageError, match=said):
         from_variables(variables, "http://h:1", reads=True, writes=True)
 
 
 @pytest.mark.parametrize("text", ['["bench-small-000", "bench-small-001"]', " bench-small-000,bench-small-001, "])
-def test_namespaces_are_a_json_list_as_in_the_original_suite_or_names_with_commas(text: str) -> None:
+def test_namespaces_are_a_json_list_as_in_the_original_suite_or_names_with_commas(text):
     shared = from_variables({**GOOD, "BENCH_NAMESPACES": text}, "http://h:1", reads=False, writes=True)
     assert [shared.writes.next().namespace for _ in range(3)] == [
         "bench-small-000",

@@ -1,7 +1,5 @@
 """The engine against a real server: what it says is what happened, and it always ends."""
 
-from __future__ import annotations
-
 import json
 import logging
 import os
@@ -11,7 +9,6 @@ import threading
 from collections import Counter
 from concurrent.futures import Future
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from locust.runners import LocalRunner
@@ -31,7 +28,7 @@ SUFFIXES = ("_stats.csv", "_stats_history.csv", "_failures.csv", "_exceptions.cs
 
 
 @pytest.mark.heavy
-def test_samples_totals_files_and_the_server_agree(engine: Engine, server: Server, tmp_path: Path) -> None:
+def test_samples_totals_files_and_the_server_agree(engine, server, tmp_path):
     server.seed(list(KEYS))
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
@@ -64,7 +61,7 @@ def test_samples_totals_files_and_the_server_agree(engine: Engine, server: Serve
     assert requests == sorted(requests)
 
 
-def test_a_run_of_whole_seconds_has_as_many_samples(engine: Engine, server: Server) -> None:
+def test_a_run_of_whole_seconds_has_as_many_samples(engine, server):
     # what is in flight when the time is up belongs to the last second
     server.control(delay_s=0.02)
     engine.set_targets(server.url, (server.url,))
@@ -76,12 +73,12 @@ def test_a_run_of_whole_seconds_has_as_many_samples(engine: Engine, server: Serv
     assert not outcome.stopped_early
 
 
-def test_the_end_of_a_run_delays_no_answer(engine: Engine, server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_end_of_a_run_delays_no_answer(engine, server, monkeypatch):
     # Locust's own stop holds up the hub for some 25 ms; the requests in flight must be over before
     flying = []
     quit_runner = LocalRunner.quit
 
-    def quit_and_note(runner: LocalRunner) -> None:
+    def quit_and_note(runner):
         shared = context_of(runner.environment)
         assert shared is not None
         flying.append(len(shared.in_flight))
@@ -94,12 +91,12 @@ def test_the_end_of_a_run_delays_no_answer(engine: Engine, server: Server, monke
     assert set(flying) == {0}
 
 
-def stops_with_some_in_flight(engine: Engine) -> bool:
+def stops_with_some_in_flight(engine):
     health = engine.health()
     return health.stopping and health.in_flight > 0
 
 
-def test_stopping_waits_for_what_is_in_flight_and_shows_it(engine: Engine, server: Server) -> None:
+def test_stopping_waits_for_what_is_in_flight_and_shows_it(engine, server):
     server.control(delay_s=0.9)
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
@@ -114,7 +111,7 @@ def test_stopping_waits_for_what_is_in_flight_and_shows_it(engine: Engine, serve
     assert not engine.health().running
 
 
-def test_a_server_that_drips_does_not_hold_up_the_end(engine: Engine, server: Server, tmp_path: Path) -> None:
+def test_a_server_that_drips_does_not_hold_up_the_end(engine, server, tmp_path):
     server.control(mode="drip")
     engine.set_targets(server.url, (server.url,))
     book = Book()
@@ -125,12 +122,12 @@ def test_a_server_that_drips_does_not_hold_up_the_end(engine: Engine, server: Se
     assert int(rows(tmp_path / "drip_stats.csv")[-1]["Request Count"]) == 2
 
 
-def begins(book: Book, node: str) -> list[float]:
+def begins(book, node):
     """When the writes at this node began."""
     return [started for _ns, _key, _digest, started, _ended, at, _fate in book.ends if at == node]
 
 
-def test_writers_move_to_a_new_leader_at_once(engine: Engine, server: Server) -> None:
+def test_writers_move_to_a_new_leader_at_once(engine, server):
     with Server() as other:
         engine.set_targets(server.url, (server.url, other.url))
         book = Book()
@@ -146,7 +143,7 @@ def test_writers_move_to_a_new_leader_at_once(engine: Engine, server: Server) ->
         assert outcome.per_node == {server.url: server.control()["put"], other.url: other.control()["put"]}
 
 
-def test_an_outage_shows_as_failures(engine: Engine, server: Server) -> None:
+def test_an_outage_shows_as_failures(engine, server):
     with Server() as dead:
         pass
     engine.set_targets(dead.url, (dead.url,))
@@ -163,9 +160,7 @@ def test_an_outage_shows_as_failures(engine: Engine, server: Server) -> None:
     assert outcome.per_node == {dead.url: len(book.starts)}
 
 
-def test_a_pause_after_a_failure_ends_when_a_leader_is_named(
-    engine: Engine, server: Server, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_pause_after_a_failure_ends_when_a_leader_is_named(engine, server, monkeypatch):
     monkeypatch.setattr(users, "PAUSE_S", (3600.0, 3600.0))
     with Server() as dead:
         pass
@@ -182,7 +177,7 @@ def test_a_pause_after_a_failure_ends_when_a_leader_is_named(
     assert outcome.failures_by_cause == {Cause.REFUSED: sum(end[5] == dead.url for end in book.ends)}
 
 
-def test_users_wait_for_the_first_node_that_is_ever_known(engine: Engine, server: Server) -> None:
+def test_users_wait_for_the_first_node_that_is_ever_known(engine, server):
     future = engine.run(plan(users=2, seconds=None), on_sample=lambda _: None)
     wait_until(lambda: engine.health().users == 2)
     assert engine.health().in_flight == 0
@@ -192,7 +187,7 @@ def test_users_wait_for_the_first_node_that_is_ever_known(engine: Engine, server
     assert future.result(DEADLINE_S).failures == 0
 
 
-def test_readers_are_spread_over_the_ready_nodes(engine: Engine, server: Server) -> None:
+def test_readers_are_spread_over_the_ready_nodes(engine, server):
     server.seed(list(KEYS))
     with Server() as other:
         other.seed(list(KEYS))
@@ -213,9 +208,7 @@ def test_readers_are_spread_over_the_ready_nodes(engine: Engine, server: Server)
         (Reads.FOLLOWERS, {0, 2}, {1}),
     ],
 )
-def test_reads_and_mixed_writes_go_to_their_targets(
-    engine: Engine, server: Server, reads: Reads, read: set[int], written: set[int]
-) -> None:
+def test_reads_and_mixed_writes_go_to_their_targets(engine, server, reads, read, written):
     with Server() as leader, Server() as third:
         servers = (server, leader, third)
         urls = tuple(one.url for one in servers)
@@ -241,7 +234,7 @@ def test_reads_and_mixed_writes_go_to_their_targets(
 
 
 @pytest.mark.heavy
-def test_a_failing_node_is_listed_with_its_own_latencies(engine: Engine, server: Server) -> None:
+def test_a_failing_node_is_listed_with_its_own_latencies(engine, server):
     with Server() as slow, Server() as failing:
         for one in (server, slow, failing):
             one.seed(list(KEYS))
@@ -263,7 +256,7 @@ def test_a_failing_node_is_listed_with_its_own_latencies(engine: Engine, server:
 
 
 @pytest.mark.parametrize("inside", [None, "http://leader.internal:8080"], ids=["as configured", "by its own name"])
-def test_redirected_requests_are_counted_separately(engine: Engine, server: Server, inside: str | None) -> None:
+def test_redirected_requests_are_counted_separately(engine, server, inside):
     with Server() as leader:
         server.control(mode="redirect", to=inside or leader.url, delay_s=0.02)
         engine.set_targets(server.url, (server.url,), (server.url, leader.url), {inside: leader.url} if inside else {})
@@ -279,7 +272,7 @@ def test_redirected_requests_are_counted_separately(engine: Engine, server: Serv
         assert 20_000 <= outcome.redirect_p50_us < outcome.p50_us
 
 
-def test_the_number_of_users_changes_while_it_runs(engine: Engine, server: Server) -> None:
+def test_the_number_of_users_changes_while_it_runs(engine, server):
     engine.set_targets(server.url, (server.url,))
     future = engine.run(plan(users=1, seconds=None), on_sample=lambda _: None)
     engine.set_users(6)
@@ -293,7 +286,7 @@ def test_the_number_of_users_changes_while_it_runs(engine: Engine, server: Serve
     assert outcome.requests == server.control()["put"]
 
 
-def test_one_run_at_a_time(engine: Engine, server: Server) -> None:
+def test_one_run_at_a_time(engine, server):
     engine.set_targets(server.url, (server.url,))
     first = engine.run(plan(seconds=None), on_sample=lambda _: None)
     with pytest.raises(EngineBusyError):
@@ -302,7 +295,7 @@ def test_one_run_at_a_time(engine: Engine, server: Server) -> None:
     assert first.result(DEADLINE_S).stopped_early
 
 
-def test_stopping_before_the_first_user_and_stopping_nothing(engine: Engine, server: Server) -> None:
+def test_stopping_before_the_first_user_and_stopping_nothing(engine, server):
     engine.stop_run()
     engine.set_targets(server.url, (server.url,))
     future = engine.run(plan(users=50, seconds=None), on_sample=lambda _: None)
@@ -312,7 +305,7 @@ def test_stopping_before_the_first_user_and_stopping_nothing(engine: Engine, ser
     assert outcome.requests == server.control()["put"]
 
 
-def test_closing_ends_a_run_and_the_thread(server: Server) -> None:
+def test_closing_ends_a_run_and_the_thread(server):
     engine = Engine()
     assert engine.close(DEADLINE_S)
     engine = Engine()
@@ -329,14 +322,14 @@ def test_closing_ends_a_run_and_the_thread(server: Server) -> None:
 
 
 class BrokenBook(Book):
-    def ended(self, *_: object) -> None:
+    def ended(self, *_):
         raise ZeroDivisionError("broken observer")
 
 
-def test_an_error_in_a_run_is_the_futures_exception(engine: Engine, server: Server) -> None:
+def test_an_error_in_a_run_is_the_futures_exception(engine, server):
     engine.set_targets(server.url, (server.url,))
 
-    def broken(_: SecondSample) -> None:
+    def broken(_):
         raise LookupError("broken listener")
 
     with pytest.raises(LookupError, match="broken listener"):
@@ -347,7 +340,7 @@ def test_an_error_in_a_run_is_the_futures_exception(engine: Engine, server: Serv
     assert run(engine, plan()).failures == 0
 
 
-def test_a_listener_that_asks_for_the_next_run_gets_it(engine: Engine, server: Server) -> None:
+def test_a_listener_that_asks_for_the_next_run_gets_it(engine, server):
     engine.set_targets(server.url, (server.url,))
     second: list[Future[RunOutcome]] = []
     first = engine.run(plan(), on_sample=lambda _: None)
@@ -357,12 +350,12 @@ def test_a_listener_that_asks_for_the_next_run_gets_it(engine: Engine, server: S
     assert second[0].result(DEADLINE_S).requests > 0
 
 
-def test_a_folder_that_vanishes_spoils_the_files_only(engine: Engine, server: Server, tmp_path: Path) -> None:
+def test_a_folder_that_vanishes_spoils_the_files_only(engine, server, tmp_path):
     folder = tmp_path / "results"
     folder.mkdir()
     engine.set_targets(server.url, (server.url,))
 
-    def remove(_: SecondSample) -> None:
+    def remove(_):
         if folder.exists():
             for path in folder.iterdir():
                 path.unlink()
@@ -375,7 +368,7 @@ def test_a_folder_that_vanishes_spoils_the_files_only(engine: Engine, server: Se
     assert outcome.file_error == "Locust's CSV files small-x_*.csv were not written: No such file or directory."
 
 
-def test_a_full_disk_leaves_earlier_files_whole(engine: Engine, server: Server, tmp_path: Path) -> None:
+def test_a_full_disk_leaves_earlier_files_whole(engine, server, tmp_path):
     engine.set_targets(server.url, (server.url,))
     prefix = tmp_path / "small-x"
     run(engine, plan(csv_prefix=prefix))
@@ -388,9 +381,7 @@ def test_a_full_disk_leaves_earlier_files_whole(engine: Engine, server: Server, 
     assert {path.name: path.read_bytes() for path in tmp_path.iterdir()} == before
 
 
-def test_unfinished_files_of_a_killed_run_are_removed_by_the_next(
-    engine: Engine, server: Server, tmp_path: Path
-) -> None:
+def test_unfinished_files_of_a_killed_run_are_removed_by_the_next(engine, server, tmp_path):
     ended = subprocess.Popen([sys.executable, "-c", ""])
     ended.wait()
     (tmp_path / f".small-x.{ended.pid}.part_stats.csv").touch()
@@ -402,7 +393,7 @@ def test_unfinished_files_of_a_killed_run_are_removed_by_the_next(
     assert {path.name for path in tmp_path.iterdir()} == {*others, *(f"small-x{suffix}" for suffix in SUFFIXES)}
 
 
-def test_a_folder_that_is_a_file_is_reported(engine: Engine, server: Server, tmp_path: Path) -> None:
+def test_a_folder_that_is_a_file_is_reported(engine, server, tmp_path):
     (tmp_path / "file").touch()
     engine.set_targets(server.url, (server.url,))
     outcome = run(engine, plan(csv_prefix=tmp_path / "file" / "small-x"))
@@ -411,7 +402,7 @@ def test_a_folder_that_is_a_file_is_reported(engine: Engine, server: Server, tmp
 
 
 @pytest.mark.heavy
-def test_repeated_runs_leak_nothing(server: Server) -> None:
+def test_repeated_runs_leak_nothing(server):
     server.seed(list(KEYS))
     script = f"""
 import gc, json, psutil, time
@@ -454,7 +445,7 @@ print(json.dumps([warm, hot, grown, process.num_threads()]))
 
 
 @pytest.mark.heavy
-def test_nothing_is_written_to_stderr_and_signals_are_as_before(server: Server, tmp_path: Path) -> None:
+def test_nothing_is_written_to_stderr_and_signals_are_as_before(server, tmp_path):
     script = f"""
 import os, signal, sys, threading
 handler = lambda *_: None
@@ -494,7 +485,7 @@ assert threading.active_count() == 1
     assert "ZeroDivisionError" in log
 
 
-def test_a_key_is_in_no_log_and_no_file(server: Server, tmp_path: Path) -> None:
+def test_a_key_is_in_no_log_and_no_file(server, tmp_path):
     engine = Engine(tmp_path / "engine.log")
     root = logging.getLogger()
     level = root.level
@@ -513,7 +504,7 @@ def test_a_key_is_in_no_log_and_no_file(server: Server, tmp_path: Path) -> None:
         assert the_plan.api_key not in path.read_text()
 
 
-def test_how_long_a_request_may_take_is_the_plans(engine: Engine, server: Server) -> None:
+def test_how_long_a_request_may_take_is_the_plans(engine, server):
     server.control(delays_s=[2.3])
     engine.set_targets(server.url, (server.url,))
     impatient = run(engine, plan(users=2, seconds=0.2))
@@ -524,7 +515,7 @@ def test_how_long_a_request_may_take_is_the_plans(engine: Engine, server: Server
     assert patient.p50_us > 2_300_000
 
 
-def test_a_stop_does_not_wait_for_as_long_as_a_request_may_take(engine: Engine, server: Server) -> None:
+def test_a_stop_does_not_wait_for_as_long_as_a_request_may_take(engine, server):
     server.control(delays_s=[600.0])
     engine.set_targets(server.url, (server.url,))
     future = engine.run(replace(plan(users=2, seconds=0.2), request_timeout_s=120.0), on_sample=lambda sample: None)
@@ -534,7 +525,7 @@ def test_a_stop_does_not_wait_for_as_long_as_a_request_may_take(engine: Engine, 
     assert (outcome.requests, outcome.failures, outcome.stopped_early) == (2, 2, True)
 
 
-def test_the_full_history_has_a_row_for_each_kind_of_request(engine: Engine, server: Server, tmp_path: Path) -> None:
+def test_the_full_history_has_a_row_for_each_kind_of_request(engine, server, tmp_path):
     server.seed(list(KEYS))
     engine.set_targets(server.url, (server.url,))
     mixed = plan(users=5, write_share=0.4, target=Target.ANY, csv_prefix=tmp_path / "small-mixed")

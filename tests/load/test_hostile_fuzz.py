@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import gzip
 from collections import Counter
-from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import cache
@@ -23,7 +22,7 @@ from confman_tui.load.causes import RequestFailure
 from confman_tui.load.run_model import Cause
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.settings.scenarios import Target
-from tests.support.hostile_servers import Asked, HostileServer, Part
+from tests.support.hostile_servers import HostileServer
 from tests.support.keys import ADMIN
 from tests.support.load_runs import Book, plan, replace
 
@@ -34,7 +33,7 @@ MOST_MEMORY_KB = 150 * 1024
 
 
 @cache
-def bomb() -> bytes:
+def bomb():
     """A hundred megabytes, compressed; made by the tests that send it, since that takes half a second."""
     return gzip.compress(b"0" * 100_000_000)
 
@@ -53,7 +52,7 @@ class Said:
     cut: int
     """Bytes at its end that are never sent."""
 
-    def parts(self, asked: Asked, addresses: dict[str, str]) -> Iterable[Part]:
+    def parts(self, asked, addresses):
         body = self.body
         if body is None:
             body = asked.entry(seeded_value(*asked.name, SIZE))
@@ -124,10 +123,10 @@ SAID = st.builds(
 
 
 @contextmanager
-def memory_bounded() -> Iterator[None]:
+def memory_bounded():
     """No more than `MOST_MEMORY_KB` above what this process had at its start, at any moment."""
 
-    def kilobytes(field: str) -> int:
+    def kilobytes(field):
         status = Path("/proc/self/status").read_text()
         return int(next(line for line in status.splitlines() if line.startswith(field)).split()[1])
 
@@ -144,7 +143,7 @@ def memory_bounded() -> Iterator[None]:
 class Ends:
     """A user of the load, and the events of its requests."""
 
-    def __init__(self, nodes: tuple[str, ...]) -> None:
+    def __init__(self, nodes):
         the_plan = replace(
             plan(write_share=0.5, target=Target.ANY), seeded_bytes=SIZE, request_timeout_s=TIMEOUT_S, payload_bytes=SIZE
         )
@@ -156,10 +155,10 @@ class Ends:
         self.user = users.MixedUser(environment)
         self.events: list[dict[str, Any]] = []
 
-    def _on_request(self, **meta: Any) -> None:
+    def _on_request(self, **meta):
         self.events.append(meta)
 
-    def one(self) -> RequestFailure | None:
+    def one(self):
         """Send one request; how it failed."""
         before = len(self.events)
         self.user.one_request()
@@ -171,13 +170,13 @@ class Ends:
 
 
 @pytest.mark.parametrize("count", [100, pytest.param(2000, marks=pytest.mark.slow)])
-def test_any_answer_of_a_node_is_counted_once(count: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_any_answer_of_a_node_is_counted_once(count, monkeypatch):
     monkeypatch.setattr(users, "PAUSE_S", (0.0, 0.0))
     answers: list[Said] = []
     addresses: dict[str, str] = {}
     met: Counter[Cause | None] = Counter()
 
-    def script(asked: Asked) -> Iterable[Part]:
+    def script(asked):
         return answers.pop(0).parts(asked, addresses) if answers else []
 
     with (
@@ -191,7 +190,7 @@ def test_any_answer_of_a_node_is_counted_once(count: int, monkeypatch: pytest.Mo
 
         @settings(max_examples=count, deadline=None, suppress_health_check=list(HealthCheck), database=None)
         @given(st.lists(SAID, min_size=2, max_size=2))
-        def one_example(said: list[Said]) -> None:
+        def one_example(said):
             answers[:] = said
             failure = ends.one()
             met[failure.cause if failure is not None else None] += 1

@@ -7,18 +7,17 @@ import gzip
 import json
 import resource
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
 from confman_tui.cluster.seeded_values import seeded_value
 from confman_tui.cluster.write_outcome import WriteOutcome
-from confman_tui.load.engine import Engine
-from confman_tui.load.run_model import Cause, RunOutcome, RunPlan, SecondSample
+from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.load.saturation import BoundRule
 from confman_tui.settings.scenarios import Target
-from tests.support.hostile_servers import Asked, HostileServer, Part, drip, endless, honest, http
+from tests.support.hostile_servers import Asked, HostileServer, drip, endless, honest, http
 from tests.support.load_runs import Book, plan, replace, run, run_until_written
 from tests.support.waiting import DEADLINE_S
 
@@ -27,16 +26,16 @@ SIZE = 1024
 LARGE = "a body larger than an entry's"
 
 
-def writes(users: int = 2) -> RunPlan:
+def writes(users=2):
     return replace(plan(users=users, seconds=0.06), request_timeout_s=TIMEOUT_S)
 
 
-def reads(users: int = 2, seeded_bytes: int = 0) -> RunPlan:
+def reads(users=2, seeded_bytes=0):
     the_plan = plan(users=users, seconds=0.06, write_share=0.0, target=Target.ANY)
     return replace(the_plan, request_timeout_s=TIMEOUT_S, seeded_bytes=seeded_bytes)
 
 
-def all_served(engine: Engine, the_plan: RunPlan, least: int) -> None:
+def all_served(engine, the_plan, least):
     """Run it again until that many requests were made; none may fail."""
     made = 0
     while made < least:
@@ -45,13 +44,13 @@ def all_served(engine: Engine, the_plan: RunPlan, least: int) -> None:
         made += outcome.requests
 
 
-def only(outcome: RunOutcome, cause: Cause) -> bool:
+def only(outcome, cause):
     """Whether all of a run's requests failed for one cause."""
     return outcome.requests > 0 and outcome.failures_by_cause == {cause: outcome.requests}
 
 
-def redirecting(status: int, location: Callable[[Asked], str | None]) -> Callable[[Asked], Iterable[Part]]:
-    def script(asked: Asked) -> Iterable[Part]:
+def redirecting(status, location):
+    def script(asked):
         to = location(asked)
         return [http(status, b"", *([] if to is None else [f"Location: {to}"]))]
 
@@ -63,9 +62,7 @@ def redirecting(status: int, location: Callable[[Asked], str | None]) -> Callabl
 
 @pytest.mark.parametrize("status", [301, 302, 303, 307, 308])
 @pytest.mark.parametrize("the_plan", [writes(), reads()], ids=["writes", "reads"])
-def test_no_redirect_takes_the_key_to_a_foreign_listener(
-    engine: Engine, tmp_path: Path, status: int, the_plan: RunPlan
-) -> None:
+def test_no_redirect_takes_the_key_to_a_foreign_listener(engine, tmp_path, status, the_plan):
     book = Book()
     with HostileServer(honest) as foreign:
         to = redirecting(status, lambda asked: f"http://user:word@127.0.0.1:{foreign.port}{asked.path}?token=x")
@@ -92,7 +89,7 @@ def test_no_redirect_takes_the_key_to_a_foreign_listener(
         ("https://127.0.0.1:1/", "https://127.0.0.1:1"),
     ],
 )
-def test_a_redirect_to_nowhere_is_reported(engine: Engine, location: str | None, shown: str) -> None:
+def test_a_redirect_to_nowhere_is_reported(engine, location, shown):
     with HostileServer(redirecting(307, lambda _: location)) as node:
         engine.set_targets(node.url, (node.url,))
         outcome = run(engine, writes())
@@ -103,7 +100,7 @@ def test_a_redirect_to_nowhere_is_reported(engine: Engine, location: str | None,
     assert list(outcome.error_texts) == [f"redirected away: 307 to {shown}"]
 
 
-def test_ever_new_targets_do_not_fill_the_texts(engine: Engine) -> None:
+def test_ever_new_targets_do_not_fill_the_texts(engine):
     names = iter(range(10**9))
     with HostileServer(redirecting(302, lambda _: f"http://host-{next(names)}/")) as node:
         engine.set_targets(node.url, (node.url,))
@@ -118,7 +115,7 @@ def test_ever_new_targets_do_not_fill_the_texts(engine: Engine) -> None:
 
 @pytest.mark.parametrize("status", [307, 308])
 @pytest.mark.parametrize("form", ["{leader}{path}", '{leader}/a key/with "quotes" and blanks?x', "//{authority}{path}"])
-def test_a_redirect_to_a_node_is_followed_with_all_that_was_sent(engine: Engine, status: int, form: str) -> None:
+def test_a_redirect_to_a_node_is_followed_with_all_that_was_sent(engine, status, form):
     book = Book()
     with HostileServer(honest) as leader:
         authority = leader.url.partition("//")[2]
@@ -137,10 +134,10 @@ def test_a_redirect_to_a_node_is_followed_with_all_that_was_sent(engine: Engine,
 
 
 @pytest.mark.parametrize("location", [None, "/elsewhere"], ids=["by name", "relative"])
-def test_a_second_redirect_is_not_followed(engine: Engine, location: str | None) -> None:
+def test_a_second_redirect_is_not_followed(engine, location):
     book = Book()
 
-    def to_itself(asked: Asked) -> str:
+    def to_itself(asked):
         return location or f"{elected.url}{asked.path}"
 
     with HostileServer(redirecting(307, to_itself)) as elected:
@@ -154,7 +151,7 @@ def test_a_second_redirect_is_not_followed(engine: Engine, location: str | None)
     assert book.outcomes() == {WriteOutcome.UNKNOWN}
 
 
-def test_a_redirect_that_is_never_whole_is_a_timeout(engine: Engine) -> None:
+def test_a_redirect_that_is_never_whole_is_a_timeout(engine):
     head = b"HTTP/1.1 307 X\r\nLocation: /\r\nContent-Length: 1000\r\n\r\n"
     with HostileServer(lambda _: drip(head)) as node:
         engine.set_targets(node.url, (node.url,))
@@ -164,7 +161,7 @@ def test_a_redirect_that_is_never_whole_is_a_timeout(engine: Engine) -> None:
 # What was asked for
 
 
-def _other(asked: Asked, **fields: object) -> bytes:
+def _other(asked, **fields):
     return json.dumps({**json.loads(asked.entry()), **fields}).encode()
 
 
@@ -187,7 +184,7 @@ STRANGE: tuple[Callable[[Asked], bytes], ...] = (
 
 
 @pytest.mark.parametrize("the_plan", [writes(len(STRANGE)), reads(len(STRANGE))], ids=["writes", "reads"])
-def test_a_200_with_something_else_is_a_wrong_answer(engine: Engine, the_plan: RunPlan) -> None:
+def test_a_200_with_something_else_is_a_wrong_answer(engine, the_plan):
     book = Book()
     turns = iter(range(10**9))
     with HostileServer(lambda asked: [http(200, STRANGE[next(turns) % len(STRANGE)](asked))]) as node:
@@ -200,8 +197,8 @@ def test_a_200_with_something_else_is_a_wrong_answer(engine: Engine, the_plan: R
 
 
 @pytest.mark.parametrize("size", [1, 12, SIZE])
-def test_an_entry_is_one_however_it_is_written(engine: Engine, size: int) -> None:
-    def script(asked: Asked) -> Iterable[Part]:
+def test_an_entry_is_one_however_it_is_written(engine, size):
+    def script(asked):
         value = seeded_value(*asked.name, size)
         fields = json.loads(asked.entry(value))
         forms = (
@@ -230,7 +227,7 @@ def test_an_entry_is_one_however_it_is_written(engine: Engine, size: int) -> Non
     ],
     ids=["changed", "shorter", "longer", "empty", "another's"],
 )
-def test_a_seeded_value_that_was_not_written_is_a_wrong_answer(engine: Engine, change: Callable[[str], str]) -> None:
+def test_a_seeded_value_that_was_not_written_is_a_wrong_answer(engine, change):
     with HostileServer(lambda asked: [http(200, asked.entry(change(seeded_value(*asked.name, SIZE))))]) as node:
         engine.set_targets(node.url, (node.url,))
         assert only(run(engine, reads(seeded_bytes=SIZE)), Cause.WRONG_ANSWER)
@@ -265,9 +262,7 @@ _CHUNK = b"4000\r\n" + b"x" * 0x4000 + b"\r\n"
     ],
     ids=["body", "length", "chunks", "extension", "trailers", "headers", "header", "interim", "redirect", "error"],
 )
-def test_endless_answers_are_not_read_to_the_end(
-    engine: Engine, script: Callable[[Asked], Iterable[Part]], text: str
-) -> None:
+def test_endless_answers_are_not_read_to_the_end(engine, script, text):
     with HostileServer(script) as node:
         engine.set_targets(node.url, (node.url,))
         outcome = run(engine, replace(writes(), request_timeout_s=5.0))
@@ -279,10 +274,10 @@ def test_endless_answers_are_not_read_to_the_end(
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("encoding", ["identity", "gzip", "gzip, gzip", "br"])
-def test_compressed_answers_were_not_asked_for_and_are_not_decompressed(engine: Engine, encoding: str) -> None:
+def test_compressed_answers_were_not_asked_for_and_are_not_decompressed(engine, encoding):
     bomb = gzip.compress(b"0" * 50_000_000)
 
-    def script(asked: Asked) -> Iterable[Part]:
+    def script(asked):
         return [http(200, asked.entry() if encoding == "identity" else bomb, f"Content-Encoding: {encoding}")]
 
     with HostileServer(script) as node:
@@ -295,15 +290,15 @@ def test_compressed_answers_were_not_asked_for_and_are_not_decompressed(engine: 
 
 
 @pytest.mark.parametrize("begin", [_OK, _OK + b"X: ", _OK + b"Content-Length: 9999\r\n\r\n", _CHUNKED + b"9999\r\n"])
-def test_a_dripping_answer_is_a_timeout(engine: Engine, begin: bytes) -> None:
+def test_a_dripping_answer_is_a_timeout(engine, begin):
     with HostileServer(lambda _: drip(begin)) as node:
         engine.set_targets(node.url, (node.url,))
         outcome = run(engine, writes())
     assert only(outcome, Cause.TIMEOUT)
 
 
-def test_a_slow_answer_within_the_time_is_none(engine: Engine) -> None:
-    def script(asked: Asked) -> Iterable[Part]:
+def test_a_slow_answer_within_the_time_is_none(engine):
+    def script(asked):
         whole = http(200, asked.entry("x" * SIZE))
         return [part for at in range(0, len(whole), 400) for part in (whole[at : at + 400], 0.01)]
 
@@ -315,7 +310,7 @@ def test_a_slow_answer_within_the_time_is_none(engine: Engine) -> None:
 # File descriptors
 
 
-def test_without_file_descriptors_requests_fail_for_that_and_the_run_is_marked(engine: Engine) -> None:
+def test_without_file_descriptors_requests_fail_for_that_and_the_run_is_marked(engine):
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     samples: list[SecondSample] = []
     book = Book()

@@ -1,9 +1,6 @@
 """What reaches a socket is what Locust counted; a kept connection serves the next request only when it is clean."""
 
-from __future__ import annotations
-
 import socket
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from time import perf_counter
 
@@ -11,13 +8,11 @@ import pytest
 
 from confman_tui.cluster.write_outcome import WriteOutcome
 from confman_tui.load.credentials import Credentials
-from confman_tui.load.engine import Engine
-from confman_tui.load.http_client import Answer, Client
+from confman_tui.load.http_client import Client
 from confman_tui.load.run_model import Cause
 from confman_tui.settings.scenarios import Target
 from confman_tui.systems import CONFMANS_ACCESS
 from confman_tui.systems.interface import Request
-from tests.support.confman_server import Server
 from tests.support.hostile_servers import HostileServer, http
 from tests.support.load_runs import Book, plan, run, run_until_written
 from tests.support.waiting import DEADLINE_S
@@ -26,18 +21,18 @@ READ = Request("GET", "/api/v1/namespaces/a/config/b")
 
 
 @pytest.fixture
-def client() -> Iterator[Client]:
+def client():
     client = Client(1000, DEADLINE_S, lambda: None)
     yield client
     client.close()
 
 
-def ask(client: Client, node: str, request: Request = READ) -> Answer:
+def ask(client, node, request=READ):
     return client.ask(node, request, b"", perf_counter() + DEADLINE_S)
 
 
 @pytest.mark.parametrize("mode", ["close", "reset", "cut"])
-def test_a_server_that_closes_connections_gets_each_write_once(engine: Engine, server: Server, mode: str) -> None:
+def test_a_server_that_closes_connections_gets_each_write_once(engine, server, mode):
     server.control(mode=mode)
     engine.set_targets(server.url, (server.url,))
     book = Book()
@@ -48,7 +43,7 @@ def test_a_server_that_closes_connections_gets_each_write_once(engine: Engine, s
     assert book.outcomes() == {WriteOutcome.UNKNOWN}
 
 
-def test_a_kept_connection_that_the_server_closed_meanwhile_fails_no_request(engine: Engine, server: Server) -> None:
+def test_a_kept_connection_that_the_server_closed_meanwhile_fails_no_request(engine, server):
     # each answer says that the connection stays open, and then it is closed: the next request must notice
     server.control(mode="ok")
     engine.set_targets(server.url, (server.url,))
@@ -62,7 +57,7 @@ def test_a_kept_connection_that_the_server_closed_meanwhile_fails_no_request(eng
     assert served["connections"] >= closing.requests
 
 
-def test_connections_above_descriptor_1023_are_kept(engine: Engine, server: Server) -> None:
+def test_connections_above_descriptor_1023_are_kept(engine, server):
     resource = pytest.importorskip("resource")
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if hard != resource.RLIM_INFINITY and hard < 1200:
@@ -83,7 +78,7 @@ def test_connections_above_descriptor_1023_are_kept(engine: Engine, server: Serv
         resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
 
 
-def test_two_answers_to_one_request_are_malformed_and_reach_no_other(engine: Engine) -> None:
+def test_two_answers_to_one_request_are_malformed_and_reach_no_other(engine):
     with HostileServer(lambda asked: [http(200, asked.entry()) + http(200, asked.entry("another's"))]) as node:
         engine.set_targets(node.url, (node.url,))
         outcome = run(engine, plan(users=2, write_share=0.0, target=Target.ANY))
@@ -91,7 +86,7 @@ def test_two_answers_to_one_request_are_malformed_and_reach_no_other(engine: Eng
     assert outcome.error_texts == {"other: malformed answer": outcome.requests}
 
 
-def test_bytes_that_nobody_asked_for_end_a_connection_also_without_a_rest(client: Client) -> None:
+def test_bytes_that_nobody_asked_for_end_a_connection_also_without_a_rest(client):
     # the second answer comes in a packet of its own, when the first has been read
     with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor(1) as node:
         url = f"http://127.0.0.1:{listener.getsockname()[1]}"
@@ -111,8 +106,8 @@ def test_bytes_that_nobody_asked_for_end_a_connection_also_without_a_rest(client
         node.submit(client.close).result(DEADLINE_S)
 
 
-def test_an_answer_that_comes_before_the_request_is_whole_is_read(client: Client) -> None:
-    def refuse(listener: socket.socket) -> None:
+def test_an_answer_that_comes_before_the_request_is_whole_is_read(client):
+    def refuse(listener):
         taken, _address = listener.accept()
         with taken:
             taken.recv(100)
@@ -126,6 +121,6 @@ def test_an_answer_that_comes_before_the_request_is_whole_is_read(client: Client
         refused.result(DEADLINE_S)
 
 
-def test_a_header_cannot_hold_another() -> None:
+def test_a_header_cannot_hold_another():
     with pytest.raises(ValueError, match="line break"):
         Credentials(CONFMANS_ACCESS, "a\r\nX-Other: b").lines({})

@@ -1,7 +1,5 @@
 """The limit of open files is raised to what a run needs, or the run is refused in a sentence."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 
@@ -42,9 +40,7 @@ print(resource.getrlimit(resource.RLIMIT_NOFILE)[0])
         ),
     ],
 )
-def test_the_limit_is_raised_or_the_run_refused(
-    soft: int, hard: int, users: int, nodes: int, processes: int, said: str
-) -> None:
+def test_the_limit_is_raised_or_the_run_refused(soft, hard, users, nodes, processes, said):
     arguments = [str(each) for each in (soft, hard, users, nodes, processes)]
     ended = subprocess.run([sys.executable, "-c", _ALLOW, *arguments], capture_output=True, text=True, check=False)
     assert (ended.stdout or ended.stderr).strip() == said

@@ -1,23 +1,19 @@
 """An open loop with real sockets: the schedule is kept whatever the answers do, and nothing is lost silently."""
 
-from __future__ import annotations
-
 import csv
 from pathlib import Path
 
 import pytest
 
 from confman_tui.cluster.write_outcome import WriteOutcome
-from confman_tui.load.engine import Engine
 from confman_tui.load.histogram import decode
-from confman_tui.load.run_model import Cause, RunOutcome, SecondSample
+from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.settings.scenarios import Target
-from tests.support.confman_server import Server
 from tests.support.load_runs import KEYS, Book, plan, run, wait_until
 from tests.support.waiting import DEADLINE_S
 
 
-def adds_up(outcome: RunOutcome, samples: list[SecondSample], due: int) -> None:
+def adds_up(outcome, samples, due):
     """Each request that was due was sent or is counted as not started, and all figures are about the same ones."""
     assert outcome.requests + outcome.not_started == due
     assert sum(sample.ok + sample.failures for sample in samples) == outcome.requests
@@ -29,7 +25,7 @@ def adds_up(outcome: RunOutcome, samples: list[SecondSample], due: int) -> None:
     assert decode(outcome.uncorrected.histogram).get_total_count() == ok
 
 
-def test_requests_go_out_at_the_rate_and_each_is_counted(engine: Engine, server: Server, tmp_path: Path) -> None:
+def test_requests_go_out_at_the_rate_and_each_is_counted(engine, server, tmp_path):
     server.seed(list(KEYS))
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
@@ -74,7 +70,7 @@ def test_requests_go_out_at_the_rate_and_each_is_counted(engine: Engine, server:
         assert fate is WriteOutcome.ACKNOWLEDGED
 
 
-def test_a_stall_of_one_second_shows_in_the_corrected_p99_alone(engine: Engine, server: Server) -> None:
+def test_a_stall_of_one_second_shows_in_the_corrected_p99_alone(engine, server):
     """wrk2's demonstration: with few connections hardly any request is in flight while the server stalls. A busy
     machine makes every request longer; only the stall makes one take half of it."""
     half_us = 600_000
@@ -104,7 +100,7 @@ def test_a_stall_of_one_second_shows_in_the_corrected_p99_alone(engine: Engine, 
     assert (worst.p99_us or 0) > 1.5 * half_us
 
 
-def test_a_pool_that_is_too_small_is_reported(engine: Engine, server: Server) -> None:
+def test_a_pool_that_is_too_small_is_reported(engine, server):
     server.control(delay_s=0.1)
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
@@ -117,7 +113,7 @@ def test_a_pool_that_is_too_small_is_reported(engine: Engine, server: Server) ->
     assert samples[0].not_started > 50
 
 
-def test_requests_without_a_known_node_never_began(engine: Engine) -> None:
+def test_requests_without_a_known_node_never_began(engine):
     samples: list[SecondSample] = []
     outcome = run(engine, plan(users=3, seconds=1, rate=50.0), samples=samples)
     assert (outcome.requests, outcome.not_started) == (0, 50)
@@ -126,8 +122,8 @@ def test_requests_without_a_known_node_never_began(engine: Engine) -> None:
     assert samples[-1].not_started == 50
 
 
-def test_nothing_is_left_of_many_runs(engine: Engine, server: Server) -> None:
-    def files() -> int:
+def test_nothing_is_left_of_many_runs(engine, server):
+    def files():
         return len(list(Path("/proc/self/fd").iterdir()))
 
     engine.set_targets(server.url, (server.url,))
@@ -138,7 +134,7 @@ def test_nothing_is_left_of_many_runs(engine: Engine, server: Server) -> None:
     assert files() <= before
 
 
-def test_a_stop_counts_what_was_due_and_sends_nothing_more(engine: Engine, server: Server) -> None:
+def test_a_stop_counts_what_was_due_and_sends_nothing_more(engine, server):
     server.control(delay_s=0.3)
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
@@ -154,7 +150,7 @@ def test_a_stop_counts_what_was_due_and_sends_nothing_more(engine: Engine, serve
     assert due <= 50 * (outcome.ended - outcome.started)
 
 
-def test_failures_do_not_slow_the_schedule(engine: Engine, server: Server) -> None:
+def test_failures_do_not_slow_the_schedule(engine, server):
     # in a closed loop each of two users would pause for 100 to 250 ms after each failure
     server.control(mode="no_leader")
     engine.set_targets(server.url, (server.url,))
@@ -169,7 +165,7 @@ def test_failures_do_not_slow_the_schedule(engine: Engine, server: Server) -> No
     assert outcome.uncorrected.p99_us is None
 
 
-def test_the_rate_changes_while_it_runs(engine: Engine, server: Server) -> None:
+def test_the_rate_changes_while_it_runs(engine, server):
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     future = engine.run(plan(users=4, seconds=2.2, rate=50.0), on_sample=samples.append)
@@ -187,7 +183,7 @@ def test_the_rate_changes_while_it_runs(engine: Engine, server: Server) -> None:
     assert outcome.failures == 0
 
 
-def test_a_closed_loop_has_no_rate_and_takes_none(engine: Engine, server: Server) -> None:
+def test_a_closed_loop_has_no_rate_and_takes_none(engine, server):
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     future = engine.run(plan(users=1, seconds=None), on_sample=samples.append)
@@ -201,7 +197,7 @@ def test_a_closed_loop_has_no_rate_and_takes_none(engine: Engine, server: Server
     assert all(sample.rate is None and sample.uncorrected_p99_us is None for sample in samples)
 
 
-def test_fewer_users_end_at_once_though_nothing_is_due(engine: Engine, server: Server) -> None:
+def test_fewer_users_end_at_once_though_nothing_is_due(engine, server):
     engine.set_targets(server.url, (server.url,))
     future = engine.run(plan(users=6, seconds=None, rate=0.01), on_sample=lambda _: None)
     wait_until(lambda: engine.health().users == 6)
@@ -213,7 +209,7 @@ def test_fewer_users_end_at_once_though_nothing_is_due(engine: Engine, server: S
     assert outcome.not_started == 0
 
 
-def test_a_warm_up_keeps_the_schedule_and_is_left_out(engine: Engine, server: Server) -> None:
+def test_a_warm_up_keeps_the_schedule_and_is_left_out(engine, server):
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     outcome = run(engine, plan(users=4, seconds=1, warmup_s=1, rate=100.0, target=Target.ANY), samples=samples)

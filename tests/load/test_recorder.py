@@ -1,7 +1,5 @@
 """Exact seconds, exact totals: the sum of the samples is the run."""
 
-from __future__ import annotations
-
 from collections import Counter
 from fractions import Fraction
 from math import ceil
@@ -26,7 +24,7 @@ from tests.support.load_runs import plan, second_of
 NODES = ("http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3")
 
 
-def a_context() -> RunContext:
+def a_context():
     return RunContext(plan(), TargetBoard())
 
 
@@ -34,25 +32,25 @@ def a_context() -> RunContext:
     values=st.lists(st.integers(0, 10**8) | st.integers(0, 5), min_size=1, max_size=300),
     thousandths=st.lists(st.integers(1, 100_000), max_size=4),
 )
-def test_nearest_ranks_are_what_their_definition_says(values: list[int], thousandths: list[int]) -> None:
+def test_nearest_ranks_are_what_their_definition_says(values, thousandths):
     ordered = sorted(values)
     percents = [Fraction(each, 1000) for each in thousandths]
     expected = [ordered[max(1, ceil(percent * len(ordered) / 100)) - 1] for percent in percents]
     assert nearest_ranks(Counter(values), [float(percent) for percent in percents]) == expected
 
 
-def test_nearest_ranks_are_not_misled_by_floating_point() -> None:
+def test_nearest_ranks_are_not_misled_by_floating_point():
     assert nearest_ranks(Counter(range(1000)), [99.9, 100]) == [998, 999]
     assert nearest_ranks(Counter([5]), [0]) == [5]
 
 
-def test_no_values_have_no_percentiles() -> None:
+def test_no_values_have_no_percentiles():
     with pytest.raises(ValueError, match="no values"):
         nearest_ranks(Counter(), [50])
 
 
 @given(st.lists(st.integers(1, 59_000_000), min_size=1, max_size=500), st.sampled_from([50.0, 90.0, 99.0, 99.9]))
-def test_a_runs_percentiles_are_within_a_thousandth_of_the_exact_ones(values: list[int], percent: float) -> None:
+def test_a_runs_percentiles_are_within_a_thousandth_of_the_exact_ones(values, percent):
     counts = LatencyCounts()
     for at in range(0, len(values), 60):
         counts.add(Counter(values[at : at + 60]))
@@ -67,7 +65,7 @@ def test_a_runs_percentiles_are_within_a_thousandth_of_the_exact_ones(values: li
 
 
 @given(st.lists(st.integers(0, 70_000_000) | st.integers(2_000, 9_000), max_size=80))
-def test_counts_are_to_the_digit_what_an_hdr_histogram_records(values: list[int]) -> None:
+def test_counts_are_to_the_digit_what_an_hdr_histogram_records(values):
     counts, recorded = LatencyCounts(), HdrHistogram(1, 60_000_000, 3)
     for at in range(0, len(values), 7):
         counts.add(Counter(values[at : at + 7]))
@@ -77,7 +75,7 @@ def test_counts_are_to_the_digit_what_an_hdr_histogram_records(values: list[int]
     assert (counts.total, counts.greatest) == (len(values), max(values, default=None))
 
 
-def test_a_run_keeps_few_counts_whatever_its_latencies() -> None:
+def test_a_run_keeps_few_counts_whatever_its_latencies():
     counts = LatencyCounts()
     for start in range(0, 60_000_000, 600_000):
         counts.add(Counter(range(start, start + 600_000, 200)))
@@ -85,7 +83,7 @@ def test_a_run_keeps_few_counts_whatever_its_latencies() -> None:
     assert len(counts._counts) <= 17_000
 
 
-def test_counts_that_are_merged_are_the_counts_of_all() -> None:
+def test_counts_that_are_merged_are_the_counts_of_all():
     parts = [LatencyCounts(), LatencyCounts()]
     everything = []
     for number, part in enumerate(parts):
@@ -99,7 +97,7 @@ def test_counts_that_are_merged_are_the_counts_of_all() -> None:
     assert encode(merged.histogram()) == encode(pooled.histogram())
 
 
-def test_longer_than_a_minute_is_a_minute_in_the_histogram_and_itself_as_the_greatest() -> None:
+def test_longer_than_a_minute_is_a_minute_in_the_histogram_and_itself_as_the_greatest():
     counts = LatencyCounts()
     counts.add(Counter([1, 75_000_000]))
     assert counts.greatest == 75_000_000
@@ -108,7 +106,7 @@ def test_longer_than_a_minute_is_a_minute_in_the_histogram_and_itself_as_the_gre
     assert abs(again.get_max_value() - 60_000_000) <= 60_000
 
 
-def test_nothing_recorded_has_no_percentiles() -> None:
+def test_nothing_recorded_has_no_percentiles():
     recorder, totals = Recorder(0.0), RunTotals(0.0)
     sample = totals.add(recorder.cut(1.0, a_context(), users=1))
     assert (sample.ok, sample.failures, sample.p50_us, sample.max_us) == (0, 0, None, None)
@@ -125,7 +123,7 @@ requests = st.tuples(
 
 
 @given(st.lists(st.lists(requests, max_size=40), min_size=1, max_size=6), st.integers(1, 9))
-def test_the_seconds_add_up_to_the_run(seconds: list[list[tuple[str, float, Cause | None]]], tick: int) -> None:
+def test_the_seconds_add_up_to_the_run(seconds, tick):
     recorder, totals, context = Recorder(100.0), RunTotals(100.0), a_context()
     samples: list[SecondSample] = []
     for number, second in enumerate(seconds):
@@ -171,7 +169,7 @@ def test_the_seconds_add_up_to_the_run(seconds: list[list[tuple[str, float, Caus
     assert [sample.start for sample in samples] == [100.0, *[sample.end for sample in samples[:-1]]]
 
 
-def test_requests_in_flight_and_the_age_of_the_oldest() -> None:
+def test_requests_in_flight_and_the_age_of_the_oldest():
     recorder, totals, context = Recorder(0.0), RunTotals(0.0), a_context()
     context.in_flight.update({3: 0.25, 1: 0.5})
     sample = totals.add(recorder.cut(1.0, context, users=2))
@@ -179,11 +177,11 @@ def test_requests_in_flight_and_the_age_of_the_oldest() -> None:
     assert sample.oldest_in_flight_s == pytest.approx(0.75)
 
 
-def a_second(start: float, latencies: list[int], end: float | None = None) -> SecondCounts:
+def a_second(start, latencies, end=None):
     return second_of(start, start + 1 if end is None else end, reads=latencies, node="n")
 
 
-def test_a_warmup_is_in_the_samples_and_not_in_the_outcome() -> None:
+def test_a_warmup_is_in_the_samples_and_not_in_the_outcome():
     totals = RunTotals(100.0, warmup_s=2.0)
     samples = []
     for second, latency in enumerate([9000, 8000, 10, 20, 30]):
@@ -200,7 +198,7 @@ def test_a_warmup_is_in_the_samples_and_not_in_the_outcome() -> None:
     assert outcome.per_node == {"n": 3}
 
 
-def test_the_first_seconds_are_counted_separately() -> None:
+def test_the_first_seconds_are_counted_separately():
     totals = RunTotals(0.0)
     assert OPENING_S == 2.0
     for second, latencies in enumerate([[9000], [8000], [10, 10], [10, 10], [10, 10], [10, 10]]):
@@ -214,7 +212,7 @@ def test_the_first_seconds_are_counted_separately() -> None:
     assert (opening.p99_us, opening.rest_p99_us) == (9000, 10)
 
 
-def test_a_run_too_short_to_separate_its_first_seconds() -> None:
+def test_a_run_too_short_to_separate_its_first_seconds():
     totals = RunTotals(0.0)
     totals.add(a_second(0.0, [5]))
     totals.add(a_second(1.0, [5]))
@@ -223,7 +221,7 @@ def test_a_run_too_short_to_separate_its_first_seconds() -> None:
 
 
 @given(st.lists(st.lists(st.integers(1, 10**7), max_size=30), min_size=1, max_size=5))
-def test_merged_seconds_are_the_second_of_all(parts: list[list[int]]) -> None:
+def test_merged_seconds_are_the_second_of_all(parts):
     merged = SecondCounts.merged([a_second(7.0, part, 8.0 + number) for number, part in enumerate(parts)])
     pooled = a_second(7.0, [value for part in parts for value in part], 7.0 + len(parts))
     one, other = RunTotals(7.0), RunTotals(7.0)
@@ -237,7 +235,7 @@ def test_merged_seconds_are_the_second_of_all(parts: list[list[int]]) -> None:
         st.tuples(st.integers(1, 400), st.sampled_from(["read", "failed read", "write", "mark", "cut"])), max_size=60
     )
 )
-def test_reads_within_a_second_are_all_of_its_reads_and_no_others(steps: list[tuple[int, str]]) -> None:
+def test_reads_within_a_second_are_all_of_its_reads_and_no_others(steps):
     """However often they are marked; and two processes' seconds as one keep them at their times."""
     at, context, recorder = 1000.0, a_context(), Recorder(1000.0)
     seconds: list[SecondCounts] = []

@@ -1,7 +1,5 @@
 """Whether the generator was the limit: the pure rule, its words, and the means over a run."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import groupby
 
@@ -15,7 +13,6 @@ from confman_tui.load.saturation import (
     CPU_LIMIT,
     LAG_LIMIT_S,
     BoundRule,
-    GeneratorBound,
     GeneratorSample,
     Limit,
     over_limit,
@@ -33,13 +30,13 @@ ON_SCREEN = replace(WATCHED, screen_lag_s=0.004)
 Second = tuple[SecondSample, GeneratorSample | None]
 
 
-def lacking(text: str) -> SecondSample:
+def lacking(text):
     """A second in which three requests could not be sent."""
     cause = Cause.OUT_OF_FILES if "file" in text else Cause.THIS_MACHINE
     return replace(IDLE, failed={cause: 3}, error_texts={text: 3})
 
 
-def run_of(*samples: SecondSample, watched: GeneratorSample | None = WATCHED) -> list[Second]:
+def run_of(*samples, watched=WATCHED):
     """The samples one after another, each as long as it was."""
     seconds_of: list[Second] = []
     at = 1000.0
@@ -50,7 +47,7 @@ def run_of(*samples: SecondSample, watched: GeneratorSample | None = WATCHED) ->
     return seconds_of
 
 
-def bound_of(seconds: list[Second], plan: RunPlan, cores: int) -> GeneratorBound | None:
+def bound_of(seconds, plan, cores):
     """Whether the generator was the limit in a run of these seconds."""
     rule = BoundRule(plan, cores)
     for sample, watched in seconds:
@@ -72,11 +69,11 @@ def bound_of(seconds: list[Second], plan: RunPlan, cores: int) -> GeneratorBound
         (replace(BUSY, worker_cpu={"a": 0.95}), Limit.WORKER),
     ],
 )
-def test_a_second_is_over_a_limit_only_above_it(sample: SecondSample, limit: Limit | None) -> None:
+def test_a_second_is_over_a_limit_only_above_it(sample, limit):
     assert over_limit(sample) is limit
 
 
-def test_a_worker_that_waits_for_a_core_is_over_its_limit_too() -> None:
+def test_a_worker_that_waits_for_a_core_is_over_its_limit_too():
     starved = replace(IDLE, worker_cpu={"a": 0.6, "b": 0.95}, worker_wait={"a": 0.35})
     assert over_limit(starved) is Limit.WORKER
     alone = replace(IDLE, worker_cpu={"a": 0.6, "b": 0.2}, worker_wait={"a": 0.35, "b": 0.1})
@@ -86,7 +83,7 @@ def test_a_worker_that_waits_for_a_core_is_over_its_limit_too() -> None:
     assert verdict.advice == "the generator on a machine of its own, or fewer users", "more workers would wait too"
 
 
-def test_waiting_for_a_core_counts_as_using_it() -> None:
+def test_waiting_for_a_core_counts_as_using_it():
     starved = replace(IDLE, engine_cpu=0.6)
     assert over_limit(starved, replace(WATCHED, engine_wait=0.35)) is Limit.THREAD
     assert over_limit(starved, replace(WATCHED, engine_wait=0.25)) is None
@@ -109,7 +106,7 @@ def test_waiting_for_a_core_counts_as_using_it() -> None:
         ([], None),
     ],
 )
-def test_only_stretches_of_three_seconds_count(samples: list[SecondSample], seconds: int | None) -> None:
+def test_only_stretches_of_three_seconds_count(samples, seconds):
     verdict = bound_of(run_of(*samples), PLAN, 4)
     assert (verdict.seconds if verdict is not None else None) == seconds
 
@@ -128,18 +125,18 @@ seconds_of_a_run = st.lists(
 )
 
 
-def enumerate_names(shares: list[float]) -> list[tuple[str, float]]:
+def enumerate_names(shares):
     """The CPU shares with workers' names."""
     return [(f"worker-{number}", share) for number, share in enumerate(shares, start=1)]
 
 
 @given(seconds_of_a_run, st.integers(0, 5), st.integers(1, 8))
-def test_the_rule_is_what_its_definition_says(samples: list[SecondSample], warm_up: int, cores: int) -> None:
+def test_the_rule_is_what_its_definition_says(samples, warm_up, cores):
     """Against the definition, written down a second time: group by "over", sum, leave the short ones out."""
     samples = [replace(s, warmup=number < warm_up) for number, s in enumerate(samples)]
     seconds = run_of(*samples)
 
-    def over(second: Second) -> bool:
+    def over(second):
         s = second[0]
         return max(s.engine_cpu, *s.worker_cpu.values(), 0.0) > 0.9 or s.hub_lag_s > 0.02
 
@@ -161,8 +158,8 @@ def test_the_rule_is_what_its_definition_says(samples: list[SecondSample], warm_
 
 
 @given(seconds_of_a_run)
-def test_less_load_never_makes_it_worse(samples: list[SecondSample]) -> None:
-    def bound_s(of: list[SecondSample]) -> int:
+def test_less_load_never_makes_it_worse(samples):
+    def bound_s(of):
         verdict = bound_of(run_of(*of), PLAN, 4)
         return verdict.seconds if verdict is not None else 0
 
@@ -225,21 +222,19 @@ def test_less_load_never_makes_it_worse(samples: list[SecondSample]) -> None:
          "the master's thread used 97 % of a core", "fewer users"),
     ],
 )  # fmt: skip
-def test_the_words_fit_the_case(
-    sample: SecondSample, watched: GeneratorSample | None, plan: RunPlan, cores: int, reason: str, advice: str
-) -> None:
+def test_the_words_fit_the_case(sample, watched, plan, cores, reason, advice):
     verdict = bound_of(run_of(*[sample] * 4, watched=watched), plan, cores)
     assert verdict is not None
     assert (verdict.reason, verdict.advice) == (reason, advice)
 
 
-def test_the_reason_is_what_lasted_longest() -> None:
+def test_the_reason_is_what_lasted_longest():
     verdict = bound_of(run_of(BUSY, *[LATE] * 3), PLAN, 4)
     assert verdict is not None
     assert "late" in verdict.reason
 
 
-def test_means_are_over_time_and_leave_the_warm_up_out() -> None:
+def test_means_are_over_time_and_leave_the_warm_up_out():
     totals = UseTotals()
     assert totals.use() is None
     watched = replace(WATCHED, node_cpu={"http://n1": 0.5})

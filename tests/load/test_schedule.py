@@ -1,9 +1,6 @@
 """When an open loop's requests are due: arithmetic, with the time as a value, and the line that users wait in."""
 
-from __future__ import annotations
-
 from itertools import pairwise
-from typing import Any
 
 import gevent
 import pytest
@@ -24,12 +21,12 @@ def present_time():
     gevent.get_hub().loop.update_now()
 
 
-def near(times: Any) -> Any:
+def near(times):
     """Equal to within a microsecond: relative to seconds since the epoch, anything would be."""
     return pytest.approx(times, rel=0, abs=1e-6)
 
 
-def all_due(schedule: Schedule, at: float) -> list[float]:
+def all_due(schedule, at):
     """Take everything that is due."""
     taken = []
     while (due := schedule.take(at)) is not None:
@@ -38,7 +35,7 @@ def all_due(schedule: Schedule, at: float) -> list[float]:
 
 
 @given(st.floats(0.5, 100_000), st.floats(0.1, 5.0), st.lists(st.floats(0.0, 5.0), max_size=4).map(sorted))
-def test_as_many_are_due_as_the_rate_says(rate: float, seconds: float, looks: list[float]) -> None:
+def test_as_many_are_due_as_the_rate_says(rate, seconds, looks):
     schedule = Schedule(min(rate, 2_000 / seconds))
     schedule.begin(EPOCH, EPOCH + seconds)
     taken = 0
@@ -65,7 +62,7 @@ _steps = st.one_of(
 
 @settings(deadline=None)
 @given(_rates, st.lists(_steps, max_size=12), st.floats(0.0, 1.0))
-def test_any_changes_lose_nothing_and_repeat_nothing(rate: float, steps: list[Any], stop_after: float) -> None:
+def test_any_changes_lose_nothing_and_repeat_nothing(rate, steps, stop_after):
     """Whatever is done in whatever order: requests are due in order, none early, as many as the rates say, and each is
     taken or in the backlog."""
     schedule = Schedule(rate)
@@ -100,7 +97,7 @@ def test_any_changes_lose_nothing_and_repeat_nothing(rate: float, steps: list[An
 
 
 @pytest.mark.parametrize("rate", [0.5, 3.0, 500.0, 99_999.0])
-def test_requests_are_evenly_spaced_and_the_last_is_due_before_the_end(rate: float) -> None:
+def test_requests_are_evenly_spaced_and_the_last_is_due_before_the_end(rate):
     schedule = Schedule(rate)
     seconds = 1000 / rate
     schedule.begin(EPOCH, EPOCH + seconds)
@@ -113,7 +110,7 @@ def test_requests_are_evenly_spaced_and_the_last_is_due_before_the_end(rate: flo
     assert due[-1] == near(EPOCH + seconds - 1 / rate)
 
 
-def test_another_rate_counts_from_now_on() -> None:
+def test_another_rate_counts_from_now_on():
     schedule = Schedule(10.0)
     schedule.begin(EPOCH, EPOCH + 4)
     assert len(all_due(schedule, EPOCH + 0.95)) == 10
@@ -128,7 +125,7 @@ def test_another_rate_counts_from_now_on() -> None:
     assert schedule.rate == 1.0
 
 
-def test_a_rate_of_nothing_is_a_pause() -> None:
+def test_a_rate_of_nothing_is_a_pause():
     # a worker without users has no part of the rate
     schedule = Schedule(0.0)
     schedule.begin(EPOCH, EPOCH + 10)
@@ -143,7 +140,7 @@ def test_a_rate_of_nothing_is_a_pause() -> None:
     assert schedule.not_started(EPOCH + 20) == 10 + 1 + 4
 
 
-def test_a_slower_pace_keeps_its_distance_from_the_last_request() -> None:
+def test_a_slower_pace_keeps_its_distance_from_the_last_request():
     schedule = Schedule(10.0)
     schedule.begin(EPOCH)
     all_due(schedule, EPOCH)
@@ -152,7 +149,7 @@ def test_a_slower_pace_keeps_its_distance_from_the_last_request() -> None:
     assert schedule.take(EPOCH + 2.001) == near(EPOCH + 2)
 
 
-def test_requests_due_after_a_stop_are_assigned_to_no_user() -> None:
+def test_requests_due_after_a_stop_are_assigned_to_no_user():
     schedule = Schedule(10.0)
     schedule.begin(EPOCH, EPOCH + 10)
     taken = all_due(schedule, EPOCH + 0.35)
@@ -166,14 +163,14 @@ def test_requests_due_after_a_stop_are_assigned_to_no_user() -> None:
     assert schedule.cut_lag(EPOCH + 5) == 0.0
 
 
-def test_a_request_that_begins_in_time_is_not_late() -> None:
+def test_a_request_that_begins_in_time_is_not_late():
     schedule = Schedule(10.0)
     assert schedule.take(EPOCH) == EPOCH
     assert schedule.began(EPOCH, EPOCH - 1e-7) == 0.0
     assert (schedule.not_started(EPOCH), schedule.cut_lag(EPOCH)) == (0, 0.0)
 
 
-def test_the_pool_is_large_enough_for_a_stall_but_bounded() -> None:
+def test_the_pool_is_large_enough_for_a_stall_but_bounded():
     assert senders_for(0.5, 1) == 1
     assert senders_for(0.5, 10) == 10
     assert senders_for(50.0, 10) == 100
@@ -186,12 +183,12 @@ def test_the_pool_is_large_enough_for_a_stall_but_bounded() -> None:
 class TestTheLine:
     """Users as greenlets that do nothing else."""
 
-    def test_the_user_that_waited_longest_gets_the_next_request(self) -> None:
+    def test_the_user_that_waited_longest_gets_the_next_request(self):
         schedule = Schedule(200.0)
         order: list[int] = []
         late: list[float] = []
 
-        def user(number: int) -> None:
+        def user(number):
             while len(order) < 60:
                 due = schedule.take(now())
                 if due is None:
@@ -208,7 +205,7 @@ class TestTheLine:
         assert all(order.count(number) >= 15 for number in range(3))
         assert all(lateness >= 0 for lateness in late)
 
-    def test_a_rate_that_rises_wakes_who_waits_for_a_far_request(self) -> None:
+    def test_a_rate_that_rises_wakes_who_waits_for_a_far_request(self):
         schedule = Schedule(0.001)
         schedule.begin(now())
         assert schedule.take(now()) is not None
@@ -218,7 +215,7 @@ class TestTheLine:
         assert waiting.get(timeout=DEADLINE_S) is not None
         schedule.close()
 
-    def test_a_dismissed_or_killed_user_loses_no_request(self) -> None:
+    def test_a_dismissed_or_killed_user_loses_no_request(self):
         schedule = Schedule(1.0)
         schedule.begin(now() + 0.2)
         waiters = [schedule.waiter() for _ in range(3)]
@@ -233,7 +230,7 @@ class TestTheLine:
 
 
 @pytest.mark.parametrize("kind", [LoopTimer, TimerFile, make_timer])
-def test_an_alarm_rings_once_for_its_last_setting(kind: type[LoopTimer]) -> None:
+def test_an_alarm_rings_once_for_its_last_setting(kind):
     rung: list[float] = []
     alarm = kind(gevent.get_hub().loop, lambda: rung.append(now()))
     begun = now()

@@ -1,18 +1,14 @@
 """The same user classes under the stock ``locust`` command, in a process of its own."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess
 import sys
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
 import confman_tui.load
-from tests.support.confman_server import Server
 from tests.support.hostile_servers import HostileServer, http
 from tests.support.load_runs import API_KEY, KEYS, NAMESPACES
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -22,9 +18,7 @@ pytestmark = pytest.mark.heavy
 USERS = Path(confman_tui.load.__file__).parent / "users.py"
 
 
-def locust(
-    variables: dict[str, str], *arguments: str, until: Callable[[], bool] | None = None
-) -> subprocess.CompletedProcess[str]:
+def locust(variables, *arguments, until=None):
     """Run ``locust -f …/users.py --headless`` as a user of Locust would; with ``until``, as one who ends it then."""
     command = [sys.executable, "-m", "locust", "-f", str(USERS), "--headless", "--only-summary", *arguments]
     process = subprocess.Popen(
@@ -44,7 +38,7 @@ def locust(
     return subprocess.CompletedProcess(command, process.returncode, output, errors)
 
 
-def test_it_runs_them(server: Server, tmp_path: Path) -> None:
+def test_it_runs_them(server, tmp_path):
     server.seed(list(KEYS))
     registry = tmp_path / "keys.json"
     registry.write_text(json.dumps([{"namespace": namespace, "key": key} for namespace, key in KEYS]))
@@ -84,7 +78,7 @@ def test_it_runs_them(server: Server, tmp_path: Path) -> None:
     assert API_KEY not in done.stdout + done.stderr
 
 
-def test_one_class_needs_only_its_own_variables_and_the_host_may_be_a_follower(server: Server) -> None:
+def test_one_class_needs_only_its_own_variables_and_the_host_may_be_a_follower(server):
     with HostileServer(lambda asked: [http(307, b"", f"Location: {server.url}{asked.path}")]) as follower:
         done = locust(
             {"BENCH_API_KEY": API_KEY, "BENCH_NAMESPACES": NAMESPACES[0]},
@@ -104,7 +98,7 @@ def test_one_class_needs_only_its_own_variables_and_the_host_may_be_a_follower(s
         ({"BENCH_API_KEY": API_KEY, "BENCH_NAMESPACES": "a"}, "variable BENCH_KEY_REGISTRY_FILE"),
     ],
 )
-def test_missing_variables_are_one_sentence(variables: dict[str, str], said: str) -> None:
+def test_missing_variables_are_one_sentence(variables, said):
     done = locust(variables, "-u", "1", "-t", "1s")
     assert done.returncode == 2
     sentences = [line for line in done.stderr.splitlines() if "BENCH_" in line]

@@ -1,7 +1,5 @@
 """Who sends where, as leadership moves and nodes come and go."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -14,7 +12,7 @@ from tests.support.load_runs import plan, replace
 A, B, C, D = (f"http://127.0.0.1:{port}" for port in (1, 2, 3, 4))
 
 
-def test_writers_follow_the_leader_and_go_on_trying_the_last_one() -> None:
+def test_writers_follow_the_leader_and_go_on_trying_the_last_one():
     board = TargetBoard()
     assert board.current.for_leader(0) is None
     board.publish(A, (A, B, C))
@@ -25,13 +23,13 @@ def test_writers_follow_the_leader_and_go_on_trying_the_last_one() -> None:
     assert board.current.for_leader(7) == C
 
 
-def test_writers_try_any_node_while_no_leader_was_ever_known() -> None:
+def test_writers_try_any_node_while_no_leader_was_ever_known():
     board = TargetBoard()
     board.publish(None, (A, B))
     assert {board.current.for_leader(user) for user in range(4)} == {A, B}
 
 
-def test_a_lost_node_moves_its_own_users_only_and_gets_them_back() -> None:
+def test_a_lost_node_moves_its_own_users_only_and_gets_them_back():
     board = TargetBoard()
     board.publish(A, (A, B, C))
     before = [board.current.for_any(user) for user in range(9)]
@@ -44,14 +42,14 @@ def test_a_lost_node_moves_its_own_users_only_and_gets_them_back() -> None:
     assert [board.current.for_any(user) for user in range(9)] == before
 
 
-def test_readers_stay_where_they_are_while_no_node_is_ready() -> None:
+def test_readers_stay_where_they_are_while_no_node_is_ready():
     board = TargetBoard()
     board.publish(A, (A, B))
     board.publish(None, ())
     assert [board.current.for_any(user) for user in range(2)] == [A, B]
 
 
-def test_nothing_new_publishes_nothing() -> None:
+def test_nothing_new_publishes_nothing():
     board = TargetBoard()
     board.publish(A, (A, B))
     snapshot = board.current
@@ -65,9 +63,7 @@ def test_nothing_new_publishes_nothing() -> None:
     ),
     st.integers(0, 1000),
 )
-def test_a_user_is_never_sent_to_a_node_that_is_not_ready_while_one_is(
-    history: list[tuple[str | None, list[str]]], user: int
-) -> None:
+def test_a_user_is_never_sent_to_a_node_that_is_not_ready_while_one_is(history, user):
     board = TargetBoard()
     for leader, ready in history:
         board.publish(leader, tuple(ready))
@@ -83,7 +79,7 @@ def test_a_user_is_never_sent_to_a_node_that_is_not_ready_while_one_is(
         assert leader is None or writer == leader
 
 
-def test_users_are_assigned_in_turn_from_the_entry_in_any_order_of_readiness() -> None:
+def test_users_are_assigned_in_turn_from_the_entry_in_any_order_of_readiness():
     for first_ready in ((B,), (C, B), (A, B, C)):
         board = TargetBoard()
         board.publish(None, (), (A, B, C))
@@ -92,20 +88,20 @@ def test_users_are_assigned_in_turn_from_the_entry_in_any_order_of_readiness() -
         assert [board.current.for_any(user) for user in range(6)] == [A, B, C] * 2
 
 
-def test_a_node_that_is_not_ready_yet_moves_its_own_users_only() -> None:
+def test_a_node_that_is_not_ready_yet_moves_its_own_users_only():
     board = TargetBoard()
     board.publish(B, (B, C), (A, B, C))
     assert [board.current.for_any(user) for user in (1, 2, 4, 5)] == [B, C, B, C]
     assert {board.current.for_any(user) for user in (0, 3)} == {B, C}
 
 
-def test_the_entry_is_the_entry_whether_it_is_ready_or_leads() -> None:
+def test_the_entry_is_the_entry_whether_it_is_ready_or_leads():
     board = TargetBoard()
     board.publish(B, (B, C), (A, B, C))
     assert {board.current.for_entry(user) for user in range(4)} == {A}
 
 
-def test_followers_are_all_but_the_leader_and_move_with_it() -> None:
+def test_followers_are_all_but_the_leader_and_move_with_it():
     board = TargetBoard()
     board.publish(B, (A, B, C), (A, B, C))
     assert [board.current.for_follower(user) for user in range(4)] == [A, C, A, C]
@@ -116,7 +112,7 @@ def test_followers_are_all_but_the_leader_and_move_with_it() -> None:
     assert [board.current.for_follower(user) for user in range(4)] == [A, B, A, B]
 
 
-def test_a_follower_that_is_lost_moves_its_own_users_only() -> None:
+def test_a_follower_that_is_lost_moves_its_own_users_only():
     board = TargetBoard()
     nodes = (A, B, C, D)
     board.publish(A, nodes, nodes)
@@ -126,7 +122,7 @@ def test_a_follower_that_is_lost_moves_its_own_users_only() -> None:
     assert {board.current.for_follower(user) for user in (1, 4)} == {B, D}
 
 
-def test_without_a_follower_that_serves_the_leader_does() -> None:
+def test_without_a_follower_that_serves_the_leader_does():
     board = TargetBoard()
     board.publish(A, (A,), (A,))
     assert board.current.for_follower(3) == A
@@ -150,7 +146,7 @@ def test_without_a_follower_that_serves_the_leader_does() -> None:
     ],
 )
 def test_writes_go_where_they_were_asked_for_or_where_the_systems_clients_write(
-    system: str, target: Target, reads: Reads, writes: Reads | None, expected: Reads
-) -> None:
+    system, target, reads, writes, expected
+):
     the_plan = replace(plan(target=target, reads=reads), access=Access(system), writes=writes)
     assert the_plan.writes_to is expected

@@ -1,33 +1,27 @@
 """The load says at once when something is amiss, so that the cluster is watched closely from then on."""
 
-from __future__ import annotations
-
 import pytest
 
 from confman_tui.cluster.watch_mode import LATE_FIRST_WRITE_S
-from confman_tui.load.engine import Engine
 from confman_tui.settings.scenarios import Target
-from tests.support.confman_server import Server
 from tests.support.load_runs import Book, plan, replace, run
 
 
 class Listener(Book):
     """An observer that also keeps the reports of trouble."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         super().__init__()
         self.troubles: list[str] = []
 
-    def trouble(self, what: str) -> None:
+    def trouble(self, what):
         self.troubles.append(what)
 
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("workers", [0, 1])
 @pytest.mark.parametrize(("write_share", "target"), [(1.0, Target.LEADER), (0.0, Target.ANY)])
-def test_a_failed_request_is_reported_but_not_each(
-    engine: Engine, server: Server, workers: int, write_share: float, target: Target
-) -> None:
+def test_a_failed_request_is_reported_but_not_each(engine, server, workers, write_share, target):
     server.control(mode="no_leader")
     engine.set_targets(server.url, (server.url,))
     listener = Listener()
@@ -39,7 +33,7 @@ def test_a_failed_request_is_reported_but_not_each(
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("workers", [0, 1])
-def test_a_request_without_an_answer_is_reported_while_it_waits(engine: Engine, server: Server, workers: int) -> None:
+def test_a_request_without_an_answer_is_reported_while_it_waits(engine, server, workers):
     server.control(delay_s=LATE_FIRST_WRITE_S + 0.5)
     engine.set_targets(server.url, (server.url,))
     listener = Listener()
@@ -48,7 +42,7 @@ def test_a_request_without_an_answer_is_reported_while_it_waits(engine: Engine, 
     assert set(listener.troubles) == {"a request is without an answer"}
 
 
-def test_all_well_is_no_trouble_nor_is_a_wrong_key(engine: Engine, server: Server) -> None:
+def test_all_well_is_no_trouble_nor_is_a_wrong_key(engine, server):
     engine.set_targets(server.url, (server.url,))
     listener = Listener()
     run(engine, plan(users=2, seconds=0.3), observer=listener)

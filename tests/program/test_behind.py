@@ -1,11 +1,7 @@
 """The whole program against a cluster of which one node has not caught up when the run ends: it is waited for, and what
 it lacks then is neither lost nor stale: it is not judged."""
 
-from __future__ import annotations
-
 import json
-from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -13,7 +9,6 @@ import pytest
 from tests.support.lying_servers import LyingCluster, Whole, WritesOfTheRun
 from tests.support.odd_servers import free_port
 from tests.support.program import StartedProgram
-from tests.support.three_servers import PutRule, Trio
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
@@ -25,20 +20,20 @@ FALLS_BEHIND_AT = 10
 class FallsBehind:
     """A rule for `LyingCluster`: node 2 falls behind in the run, and stays there until it is allowed to catch up."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self._writes = WritesOfTheRun()
         self.missed: list[tuple[str, str, str]] = []
 
-    def __call__(self, trio: Trio, number: int, namespace: str, key: str, value: str) -> str | None:
+    def __call__(self, trio, number, namespace, key, value):
         assert isinstance(trio, Whole)
         if self._writes.takes(namespace, key) and self._writes.count == FALLS_BEHIND_AT:
             trio.not_ready.add(2)
         if 2 in trio.not_ready:
             trio.lose(namespace, key, 2)
             self.missed.append((namespace, key, value))
-        return None
+        return
 
-    def catch_up(self, trio: Whole) -> None:
+    def catch_up(self, trio):
         """Node 2 has all that it missed."""
         for namespace, key, value in self.missed:
             trio.nodes[2].entries[namespace, key] = value
@@ -46,13 +41,13 @@ class FallsBehind:
 
 
 def verified(
-    rule: PutRule,
-    home: Path,
-    *more: str,
-    extra_node: str = "",
-    code: int = 0,
-    when_waiting: Callable[[Whole], None] = lambda trio: None,
-) -> tuple[dict[str, Any], str, str]:
+    rule,
+    home,
+    *more,
+    extra_node="",
+    code=0,
+    when_waiting=lambda trio: None,
+):
     """The verification, what the program said, and the short name of node 2. ``when_waiting`` happens to the cluster
     as soon as the program says that it waits for that node."""
     with LyingCluster(rule) as cluster:
@@ -75,15 +70,15 @@ def verified(
     return verification, started.said(), name
 
 
-def waiting_for(name: str) -> str:
+def waiting_for(name):
     """What the program says while it waits for that node."""
     return f"waiting for {name} (not ready)"
 
 
 @pytest.mark.slow
 def test_writes_missing_on_a_node_that_stays_not_ready_are_not_judged(
-    tmp_path: Path,
-) -> None:
+    tmp_path,
+):
     rule = FallsBehind()
     verification, said, name = verified(rule, tmp_path, "--wait", "5", code=11)
     assert 0 < verification["not_caught_up"] <= len(rule.missed)
@@ -99,7 +94,7 @@ def test_writes_missing_on_a_node_that_stays_not_ready_are_not_judged(
     assert summary["verification"]["without"] == [without]
 
 
-def test_a_node_that_catches_up_in_time_is_waited_for_and_read(tmp_path: Path) -> None:
+def test_a_node_that_catches_up_in_time_is_waited_for_and_read(tmp_path):
     rule = FallsBehind()
     verification, said, name = verified(rule, tmp_path, "--wait", "50", when_waiting=rule.catch_up)
     assert rule.missed
@@ -108,7 +103,7 @@ def test_a_node_that_catches_up_in_time_is_waited_for_and_read(tmp_path: Path) -
     assert (verification["nodes_read"], verification["nodes"], verification["passed"]) == (3, 3, True)
 
 
-def test_a_node_that_was_down_before_the_run_is_not_waited_for_but_named(tmp_path: Path) -> None:
+def test_a_node_that_was_down_before_the_run_is_not_waited_for_but_named(tmp_path):
     dead = f"http://127.0.0.1:{free_port()}"
     verification, said, _ = verified(lambda *_: None, tmp_path, "--wait", "50", extra_node=dead)
     # a node whose answer is late just then is waited for: on a busy machine
@@ -121,7 +116,7 @@ def test_a_node_that_was_down_before_the_run_is_not_waited_for_but_named(tmp_pat
     assert (verification["nodes_read"], verification["nodes"], verification["passed"]) == (3, 4, True)
 
 
-def test_with_all_nodes_well_nothing_is_waited_for(tmp_path: Path) -> None:
+def test_with_all_nodes_well_nothing_is_waited_for(tmp_path):
     verification, said, _ = verified(lambda *_: None, tmp_path)
     # a node whose answer is late just then is waited for: on a busy machine
     assert "(not ready)" not in said

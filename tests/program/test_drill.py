@@ -1,17 +1,13 @@
 """The drill against an independent observer, on real processes: do both see the same time without writes?"""
 
-from __future__ import annotations
-
 import csv
 import json
 import signal
-from pathlib import Path
 from typing import Any
 
 import httpx
 import pytest
 
-from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.formatting import short_seconds
 from confman_tui.results.store.run_store import RunStore
@@ -28,7 +24,7 @@ PROBE_S = 0.1
 """The probe's interval."""
 
 
-def assert_same(document: dict[str, Any], report: dict[str, Any], rounds: int, home: Path) -> None:
+def assert_same(document, report, rounds, home):
     """Each round's time without writes is the observer's, as far as both are sure of theirs."""
     fault = document["rounds"][0]["fault"]
     gaps = gaps_around(
@@ -55,7 +51,7 @@ def assert_same(document: dict[str, Any], report: dict[str, Any], rounds: int, h
     assert judged["checked"] >= judged["acknowledged"]
 
 
-def assert_kept(document: dict[str, Any], home: Path) -> None:
+def assert_kept(document, home):
     """The drill has a folder, with its load, and gives the same rounds again."""
     store = RunStore(home / "results")
     (kept,) = store.runs()
@@ -72,7 +68,7 @@ def assert_kept(document: dict[str, Any], home: Path) -> None:
     assert load.outcome.writes_ok > 0
 
 
-def drilled(arguments: list[str], home: Path, code: int | None = 0) -> tuple[dict[str, Any], str]:
+def drilled(arguments, home, code=0):
     """What a drill on a demo cluster prints and logs, once it has ended with that code (None: any)."""
     started = StartedProgram([*DRILL, *arguments], home)
     try:
@@ -84,11 +80,11 @@ def drilled(arguments: list[str], home: Path, code: int | None = 0) -> tuple[dic
     return json.loads(started.output.read_text()), started.said()
 
 
-def drilled_undisturbed(arguments: list[str], home: Path) -> tuple[dict[str, Any], str, Path]:
+def drilled_undisturbed(arguments, home):
     """As `drilled`, again until the machine does not disturb it; with the folder of the last drill."""
     drills: list[tuple[dict[str, Any], str]] = []
 
-    def drill(folder: Path) -> str:
+    def drill(folder):
         drills.append(drilled(arguments, folder, code=None))
         return drills[-1][1]
 
@@ -96,7 +92,7 @@ def drilled_undisturbed(arguments: list[str], home: Path) -> tuple[dict[str, Any
     return *drills[-1], folder
 
 
-def assert_returned(document: dict[str, Any], log: str, home: Path) -> None:
+def assert_returned(document, log, home):
     """The log says when each round's fault ended and when its node answered: the return lies between."""
     rows = document["rounds"]
     said = [line for line in log.splitlines() if line.startswith("drill round ")]
@@ -115,11 +111,11 @@ def assert_returned(document: dict[str, Any], log: str, home: Path) -> None:
     assert document["verification"]["without"] == []
 
 
-def test_a_drill_measures_what_an_observer_sees_and_says_when_its_node_was_back(tmp_path: Path) -> None:
+def test_a_drill_measures_what_an_observer_sees_and_says_when_its_node_was_back(tmp_path):
     arguments = ["--rounds", "1", "--demo-election-timeout", "800-1400", "--max-unavailable", "10s"]
     drills: list[tuple[dict[str, Any], dict[str, Any], int]] = []
 
-    def drill(folder: Path) -> str:
+    def drill(folder):
         try:
             drills.append(observed_drill(arguments, folder))
         except AssertionError:
@@ -135,7 +131,7 @@ def test_a_drill_measures_what_an_observer_sees_and_says_when_its_node_was_back(
 
 
 @pytest.mark.slow
-def test_an_isolated_leader_is_measured_up_to_the_agreement_of_the_others(tmp_path: Path) -> None:
+def test_an_isolated_leader_is_measured_up_to_the_agreement_of_the_others(tmp_path):
     arguments = ["--rounds", "1", "--fault", "isolate", "--demo-election-timeout", "400-1500"]
     document, log, folder = drilled_undisturbed(arguments, tmp_path)
     assert_returned(document, log, folder)
@@ -154,7 +150,7 @@ def test_an_isolated_leader_is_measured_up_to_the_agreement_of_the_others(tmp_pa
     assert (summary["stopped_early"], summary["note"]) == (False, "")
 
 
-def test_a_drill_needs_three_nodes(tmp_path: Path) -> None:
+def test_a_drill_needs_three_nodes(tmp_path):
     refused = StartedProgram([*DRILL, "--demo-nodes", "2", "--demo-election-timeout", "150-300"], tmp_path)
     assert refused.wait_end() == 2
     assert "at least three nodes" in refused.said()
@@ -165,7 +161,7 @@ def test_a_drill_needs_three_nodes(tmp_path: Path) -> None:
 @pytest.mark.slow
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("fault", ["kill", "pause", "isolate"])
-def test_five_rounds_with_confmans_own_timeouts(fault: str, tmp_path: Path) -> None:
+def test_five_rounds_with_confmans_own_timeouts(fault, tmp_path):
     document, report, code = observed_drill(["--rounds", "5", "--fault", fault], tmp_path, 300.0)
     assert code == 0, document["verdict"]
     assert_same(document, report, 5, tmp_path)
@@ -173,7 +169,7 @@ def test_five_rounds_with_confmans_own_timeouts(fault: str, tmp_path: Path) -> N
 
 @pytest.mark.slow
 @pytest.mark.timeout(1800)
-def test_fifty_rounds_lose_and_leak_nothing_and_need_no_hand(tmp_path: Path) -> None:
+def test_fifty_rounds_lose_and_leak_nothing_and_need_no_hand(tmp_path):
     started = StartedProgram(
         [*DRILL, "--rounds", "50", "--demo-election-timeout", "300-600"],
         tmp_path,
@@ -189,13 +185,13 @@ def test_fifty_rounds_lose_and_leak_nothing_and_need_no_hand(tmp_path: Path) -> 
 
 
 @pytest.mark.slow
-def test_a_limit_that_is_broken_is_exit_4(tmp_path: Path) -> None:
+def test_a_limit_that_is_broken_is_exit_4(tmp_path):
     arguments = ["--rounds", "1", "--max-unavailable", "0.1s", "--demo-election-timeout", "500-900"]
     document, _ = drilled(arguments, tmp_path, 4)
     assert "broken" in document["verdict"]
 
 
-def test_faults_on_an_external_cluster_must_be_allowed(node: DemoCluster, tmp_path: Path) -> None:
+def test_faults_on_an_external_cluster_must_be_allowed(node, tmp_path):
     nodes = ["--nodes", node.urls[0]]
     refused = StartedProgram(["drill", *nodes], tmp_path)
     assert refused.wait_end() == 2
@@ -209,10 +205,8 @@ def test_faults_on_an_external_cluster_must_be_allowed(node: DemoCluster, tmp_pa
 @pytest.mark.parametrize(
     "number", [pytest.param(signal.SIGINT, marks=pytest.mark.slow), signal.SIGKILL], ids=lambda number: number.name
 )
-def test_a_paused_node_of_somebody_elses_cluster_is_resumed_whatever_ends_the_drill(
-    number: signal.Signals, tmp_path: Path
-) -> None:
-    def answers(url: str) -> bool:
+def test_a_paused_node_of_somebody_elses_cluster_is_resumed_whatever_ends_the_drill(number, tmp_path):
+    def answers(url):
         try:
             return httpx.get(f"{url}/health", timeout=0.3, trust_env=False).status_code == 200
         except httpx.HTTPError:
@@ -233,7 +227,7 @@ def test_a_paused_node_of_somebody_elses_cluster_is_resumed_whatever_ends_the_dr
         wait_for(lambda: not started.family(), lambda: f"processes left: {started.family()}")
 
 
-def test_a_drill_on_a_cluster_without_a_leader(tmp_path: Path) -> None:
+def test_a_drill_on_a_cluster_without_a_leader(tmp_path):
     with ready_cluster(3) as cluster:
         for url in cluster.urls[:2]:
             cluster.kill(url)
@@ -244,7 +238,7 @@ def test_a_drill_on_a_cluster_without_a_leader(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_drill_on_a_cluster_that_lacks_a_node(tmp_path: Path) -> None:
+def test_a_drill_on_a_cluster_that_lacks_a_node(tmp_path):
     """It is refused with the node's name before any load."""
     with ready_cluster(3) as cluster:
         lacking = cluster.urls[0]
@@ -256,7 +250,7 @@ def test_a_drill_on_a_cluster_that_lacks_a_node(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_node_that_never_comes_back_ends_the_drill(tmp_path: Path) -> None:
+def test_a_node_that_never_comes_back_ends_the_drill(tmp_path):
     """The cluster's restart command starts nothing: the drill ends with what it has and names the node."""
     with ready_cluster(3, (300, 600)) as cluster:
         nodes = ["--nodes", ",".join(cluster.urls), "--allow-faults", "--restart-cmd", "true {port}", "--wait", "2"]

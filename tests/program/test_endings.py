@@ -1,16 +1,11 @@
 """The program leaves nothing behind, however it ends: no process, no port, no temporary file."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal
-from collections.abc import Sequence
-from pathlib import Path
 
 import pytest
 
-from confman_tui.demo.supervisor import DemoCluster
 from tests.support.kept_files import contents
 from tests.support.keys import ADMIN, READER
 from tests.support.program import HEADLESS_DEMO, SUITE, StartedProgram
@@ -19,11 +14,11 @@ pytestmark = pytest.mark.heavy
 
 
 @pytest.fixture
-def home(tmp_path: Path) -> Path:
+def home(tmp_path):
     return tmp_path
 
 
-def test_the_suite_on_the_demo_cluster(home: Path) -> None:
+def test_the_suite_on_the_demo_cluster(home):
     # long enough that a busy machine elects nobody in between
     timeouts = ["--demo-election-timeout", "2000-4000"]
     started = StartedProgram([*HEADLESS_DEMO, *timeouts, "--duration", "500ms", "--json"], home)
@@ -64,17 +59,17 @@ that each is tried in one phase. The slow tests try all."""
 
 
 @pytest.mark.parametrize("phase", PHASES)
-def test_a_signal_ends_it_in_order(phase: str, home: Path) -> None:
+def test_a_signal_ends_it_in_order(phase, home):
     end_by(PHASES[phase][2], phase, home)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("phase", PHASES)
-def test_every_signal_ends_it_in_order(phase: str, home: Path) -> None:
+def test_every_signal_ends_it_in_order(phase, home):
     end_by((signal.SIGINT, signal.SIGTERM, signal.SIGHUP), phase, home)
 
 
-def end_by(signals: Sequence[signal.Signals], phase: str, home: Path) -> None:
+def end_by(signals, phase, home):
     """One program per signal, beside each other, because most of the time goes into starting them."""
     arguments, said, _ = PHASES[phase]
     programs: dict[signal.Signals, StartedProgram] = {}
@@ -103,7 +98,7 @@ def end_by(signals: Sequence[signal.Signals], phase: str, home: Path) -> None:
             started.process.kill()
 
 
-def test_sigkill_leaves_no_node(home: Path) -> None:
+def test_sigkill_leaves_no_node(home):
     started = StartedProgram([*HEADLESS_DEMO, "--scenario", "write-10u"], home)
     try:
         started.wait_said("write-10u started:")
@@ -116,7 +111,7 @@ def test_sigkill_leaves_no_node(home: Path) -> None:
 
 
 @pytest.mark.slow
-def test_leftovers_of_a_killed_run_are_announced_and_removed(node: DemoCluster, home: Path) -> None:
+def test_leftovers_of_a_killed_run_are_announced_and_removed(node, home):
     """Kill the program in a run and start again on the same cluster: announced; `clean` removes it."""
     # The entry must be one of the nodes.
     nodes = ["--nodes", node.urls[0], "--host", node.urls[0]]
@@ -141,7 +136,7 @@ def test_leftovers_of_a_killed_run_are_announced_and_removed(node: DemoCluster, 
     assert "nothing to remove" in after.output.read_text()
 
 
-def test_a_second_program_on_the_same_tier_refuses_and_names_the_first(node: DemoCluster, home: Path) -> None:
+def test_a_second_program_on_the_same_tier_refuses_and_names_the_first(node, home):
     nodes = ["--nodes", node.urls[0], "--host", node.urls[0]]
     first = StartedProgram(["--headless", *nodes, "--scenario", "write-1u", "--duration", "300"], home)
     try:
@@ -162,7 +157,7 @@ def test_a_second_program_on_the_same_tier_refuses_and_names_the_first(node: Dem
     assert "Traceback" not in first.said() + second.said()
 
 
-def test_a_wrong_key_and_a_readers_key(node: DemoCluster, home: Path) -> None:
+def test_a_wrong_key_and_a_readers_key(node, home):
     nodes = ["--headless", "--nodes", node.urls[0], "--host", node.urls[0]]
     for key, status in (("nope-secret", "401"), (READER, "403")):
         started = StartedProgram([*nodes, "--api-key", key], home)

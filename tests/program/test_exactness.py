@@ -1,15 +1,11 @@
 """The whole path, from answers with planned delays to table, JSON and files: the figures are those of the plan, and
 agree with one another to the digit."""
 
-from __future__ import annotations
-
 import csv
 import json
 from collections import Counter
 from itertools import chain, repeat
 from math import ceil
-from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -28,13 +24,13 @@ LOCUST = {"p50_us": "50%", "p90_us": "90%", "p95_us": "95%", "p99_us": "99%"}
 """Columns of Locust's own file, which counts the same requests by itself: what a busy machine adds, both have."""
 
 
-def planned() -> list[int]:
+def planned():
     """The delays in ms, well mixed: neighbours are 77 apart in order of size."""
     ordered = list(chain.from_iterable(repeat(delay, times) for delay, times in PLAN_MS.items()))
     return [ordered[index * 77 % len(ordered)] for index in range(len(ordered))]
 
 
-def figures(ended_stdout: str) -> dict[str, Any]:
+def figures(ended_stdout):
     """The one scenario of a JSON document."""
     [scenario] = json.loads(ended_stdout)["scenarios"]
     assert isinstance(scenario, dict)
@@ -43,7 +39,7 @@ def figures(ended_stdout: str) -> dict[str, Any]:
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("rate", [pytest.param(None, marks=pytest.mark.slow), "50"])
-def test_planned_delays_come_out_everywhere_as_planned(rate: str | None, tmp_path: Path) -> None:
+def test_planned_delays_come_out_everywhere_as_planned(rate, tmp_path):
     with Server() as server:
         server.control(delays_s=[delay / 1000 for delay in planned()])
         flags = ["--headless", "--json", "--nodes", server.url, "--scenario", "read-10u", "--probe", "0"]
@@ -84,7 +80,7 @@ def test_planned_delays_come_out_everywhere_as_planned(rate: str | None, tmp_pat
         assert lines["uncorrected"][1:] == [milliseconds(actual[f"{name}_us"]) for name in ("p50", "p95", "p99", "max")]
 
 
-def _agree_with_the_histogram(outcome: dict[str, Any], histograms: dict[str, str]) -> None:
+def _agree_with_the_histogram(outcome, histograms):
     for figures_, histogram in ((outcome, histograms["all"]), (outcome["uncorrected"], histograms.get("uncorrected"))):
         if figures_ is None or histogram is None:
             continue
@@ -96,7 +92,7 @@ def _agree_with_the_histogram(outcome: dict[str, Any], histograms: dict[str, str
             assert figures_[name] == min(exact, figures_["max_us"]), name
 
 
-def _agree_with_locust(histogram: str, row: dict[str, str]) -> None:
+def _agree_with_locust(histogram, row):
     """To its two digits, and to one place in the order: its rank of a percentile is another."""
     counted = decode(histogram)
     ordered = sorted(
@@ -110,7 +106,7 @@ def _agree_with_locust(histogram: str, row: dict[str, str]) -> None:
         assert 0.95 * least - 1 <= float(row[column]) <= 1.05 * most + 1, name
 
 
-def _agree_with_the_timeline(outcome: dict[str, Any], path: Path) -> None:
+def _agree_with_the_timeline(outcome, path):
     with path.open(newline="") as stream:
         rows = list(csv.DictReader(stream))
     assert sum(int(row["ok"]) for row in rows) == outcome["requests"]
@@ -125,7 +121,7 @@ def _agree_with_the_timeline(outcome: dict[str, Any], path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_rate_that_cannot_be_kept_is_named_everywhere(tmp_path: Path) -> None:
+def test_a_rate_that_cannot_be_kept_is_named_everywhere(tmp_path):
     with Server(delay_ms=30) as server:
         flags = ["--headless", "--nodes", server.url, "--scenario", "read-10u", "--probe", "0", "--users", "1"]
         ended = run([*flags, "--duration", "1500ms", "--rate", "100"], tmp_path)
@@ -136,7 +132,7 @@ def test_a_rate_that_cannot_be_kept_is_named_everywhere(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_another_number_of_users_has_files_and_a_row_of_its_own(tmp_path: Path) -> None:
+def test_another_number_of_users_has_files_and_a_row_of_its_own(tmp_path):
     flags = ["--headless", "--scenario", "read-10u", "--duration", "300ms", "--nodes"]
     with Server() as server:
         assert run([*flags, server.url], tmp_path).returncode == 0

@@ -1,12 +1,8 @@
 """The program with a fault schedule: the same faults at the same offsets in every run, and nothing stays hurt."""
 
-from __future__ import annotations
-
 import json
 import signal
 import threading
-from pathlib import Path
-from typing import Any
 
 import psutil
 import pytest
@@ -30,7 +26,7 @@ CLOSE_S = 0.25
 """How far from its planned offset a fault may be. It is within 50 ms where nothing else keeps the machine busy."""
 
 
-def run_with(folder: Path, schedule: str, duration: str) -> dict[str, Any]:
+def run_with(folder, schedule, duration):
     """What the JSON document says of one run with that schedule."""
     folder.mkdir()
     arguments = ["--scenario", "write-1u", "--duration", duration, "--json", "--faults", schedule]
@@ -44,12 +40,12 @@ def run_with(folder: Path, schedule: str, duration: str) -> dict[str, Any]:
     return scenario
 
 
-def test_a_schedule_is_done_in_a_run_and_undone_by_its_end(tmp_path: Path) -> None:
+def test_a_schedule_is_done_in_a_run_and_undone_by_its_end(tmp_path):
     faults = run_with(tmp_path / "a", "pause follower @300ms for 300ms; mute leader @800ms", "1500ms")["faults"]
     assert [fault["kind"] for fault in faults] == ["pause", "resume", "mute", "heal"]
 
 
-def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path: Path) -> None:
+def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path):
     schedule = "kill leader @500ms for 700ms; pause leader @2s for 1200ms"
     arguments = ["--scenario", "write-10u", "--duration", "4s", "--faults", schedule, "--report", "markdown"]
     # elections that take long enough to count
@@ -81,7 +77,7 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path: Path) -> 
 
 
 @pytest.mark.slow
-def test_two_runs_have_the_same_faults_at_the_same_offsets(tmp_path: Path) -> None:
+def test_two_runs_have_the_same_faults_at_the_same_offsets(tmp_path):
     first, second = run_with(tmp_path / "a", SCHEDULE, "7s"), run_with(tmp_path / "b", SCHEDULE, "7s")
     kinds = ["pause", "resume", "kill", "restart", "slow", "heal", "mute", "heal", "isolate", "heal"]
     for scenario in (first, second):
@@ -98,12 +94,10 @@ def test_two_runs_have_the_same_faults_at_the_same_offsets(tmp_path: Path) -> No
 
 @pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL], ids=lambda number: number.name)
-def test_a_paused_node_of_somebody_elses_cluster_is_resumed_whatever_ends_the_run(
-    number: signal.Signals, tmp_path: Path
-) -> None:
+def test_a_paused_node_of_somebody_elses_cluster_is_resumed_whatever_ends_the_run(number, tmp_path):
     with ready_cluster(3, (800, 1200)) as cluster:
 
-        def stopped() -> list[int]:
+        def stopped():
             return [pid for pid in cluster.pids.values() if psutil.Process(pid).status() == psutil.STATUS_STOPPED]
 
         nodes = ["--nodes", ",".join(cluster.urls), "--allow-faults", "--headless", "--scenario", "write-1u"]

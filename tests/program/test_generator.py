@@ -1,13 +1,8 @@
 """The whole program against a server that answers at once: a saturated generator says so, an idle one does not."""
 
-from __future__ import annotations
-
 import csv
 import json
 import os
-import subprocess
-from collections.abc import Callable, Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -23,28 +18,22 @@ ATTEMPTS = 5
 
 
 @pytest.fixture(scope="module")
-def node() -> Iterator[str]:
+def node():
     with Server() as server:
         yield server.url
 
 
-def rows_of(home: Path, scenario: str) -> list[dict[str, str]]:
+def rows_of(home, scenario):
     with (home / "results" / f"small-{scenario}_timeline.csv").open(newline="") as stream:
         return list(csv.DictReader(stream))
 
 
-def summary_of(home: Path, scenario: str) -> dict[str, Any]:
+def summary_of(home, scenario):
     document: dict[str, Any] = json.loads((home / "results" / f"small-{scenario}_summary.json").read_text())
     return document
 
 
-Ended = subprocess.CompletedProcess[str]
-Rows = list[dict[str, str]]
-
-
-def recorded_run(
-    arguments: list[str], home: Path, name: str, disturbed: Callable[[Rows], bool]
-) -> tuple[Ended, Rows, Path]:
+def recorded_run(arguments, home, name, disturbed):
     """The first run that nothing else on the machine disturbed, and its folder; there must be one."""
     for attempt in range(ATTEMPTS):
         folder = home / f"{attempt}"
@@ -56,14 +45,14 @@ def recorded_run(
     pytest.fail(f"each of {ATTEMPTS} runs was disturbed")
 
 
-def starved(rows: Rows, cpu: str, wait: str) -> bool:
+def starved(rows, cpu, wait):
     """Whether the thread did not have work all the time, since the server did not get its core, or did not get one
     itself where the system does not say how long it waited for it (Linux does)."""
     return min(float(row[cpu]) + float(row[wait] or 0.0) for row in rows) < 0.9
 
 
 @pytest.mark.slow
-def test_a_saturated_generator_is_exit_6_where_that_is_wanted(node: str, tmp_path: Path) -> None:
+def test_a_saturated_generator_is_exit_6_where_that_is_wanted(node, tmp_path):
     """Many users without a pause: the thread that makes the load has work all the time, on a busy machine too."""
     arguments = ["--headless", "--nodes", node, "--scenario", "read-10u", "--users", "100"]
     arguments += ["--duration", "3.5", "--strict"]
@@ -98,7 +87,7 @@ held = [os.open(os.devnull, os.O_RDONLY) for _ in range(250)]
 """Number of open files at the program's start."""
 
 
-def test_out_of_file_descriptors_is_exit_6_where_that_is_wanted(node: str, tmp_path: Path) -> None:
+def test_out_of_file_descriptors_is_exit_6_where_that_is_wanted(node, tmp_path):
     first = tmp_path / "first"
     first.mkdir()
     (first / "sitecustomize.py").write_text(FILES_HELD)
@@ -114,9 +103,7 @@ def test_out_of_file_descriptors_is_exit_6_where_that_is_wanted(node: str, tmp_p
 
 
 @pytest.mark.parametrize("command", [pytest.param("--headless", marks=pytest.mark.slow), "drill"])
-def test_more_users_than_the_system_allows_files_are_refused_before_the_run(
-    command: str, node: str, tmp_path: Path
-) -> None:
+def test_more_users_than_the_system_allows_files_are_refused_before_the_run(command, node, tmp_path):
     faults = ["--allow-faults"] if command == "drill" else []
     ended = run([command, "--nodes", node, "--users", "200", *faults], tmp_path, most_files=360)
     assert ended.returncode == errors.EXIT_USAGE, ended.stderr
@@ -127,7 +114,7 @@ def test_more_users_than_the_system_allows_files_are_refused_before_the_run(
 
 
 @pytest.mark.slow
-def test_a_saturated_worker_is_named(node: str, tmp_path: Path) -> None:
+def test_a_saturated_worker_is_named(node, tmp_path):
     arguments = ["--headless", "--nodes", node, "--scenario", "read-10u", "--users", "100", "--workers", "1"]
     ended, rows, tmp_path = recorded_run(
         [*arguments, "--duration", "5", "--strict"],
@@ -148,7 +135,7 @@ def test_a_saturated_worker_is_named(node: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_an_idle_generator_is_not_the_limit(node: str, tmp_path: Path) -> None:
+def test_an_idle_generator_is_not_the_limit(node, tmp_path):
     arguments = ["--headless", "--nodes", node, "--scenario", "write-1u", "--duration", "3.5", "--strict", "--json"]
     # where even an idle loop is 20 ms late for 3 s, it is the machine that is full
     ended, rows, tmp_path = recorded_run(

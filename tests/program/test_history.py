@@ -1,9 +1,5 @@
 """The history on a real terminal: a run opened, replayed by the program's own command, and back again."""
 
-from __future__ import annotations
-
-from pathlib import Path
-
 import pytest
 
 from tests.support import screen_runs, screen_story
@@ -16,7 +12,7 @@ ENTERED_ALTERNATE_SCREEN = b"\x1b[?1049h"
 START = screen_story.START
 
 
-def test_p_gives_the_terminal_to_the_replay_and_takes_it_back(tmp_path: Path) -> None:
+def test_p_gives_the_terminal_to_the_replay_and_takes_it_back(tmp_path):
     story = [(at, event) for at, event in screen_story.election_run(START) if at >= START + 46 or at == START]
     screen_runs.keep(tmp_path / "results", screen_runs.result(started=START + 46), story)
     # nothing listens there: the kept runs need no cluster

@@ -1,39 +1,35 @@
 """The whole program against nodes that send its requests elsewhere: the key stays, and nothing counts as served."""
 
-from __future__ import annotations
-
 import json
-from pathlib import Path
 
 import pytest
 
 from tests.support.hostile_servers import HostileServer, honest
 from tests.support.lying_servers import LyingCluster, Whole
 from tests.support.program import run
-from tests.support.three_servers import Node
 
 pytestmark = pytest.mark.heavy
 
 
-def _unchanged(*_: object) -> None:
+def _unchanged(*_):
     """All writes are as they should be."""
 
 
 class Elsewhere(Whole):
     """Redirects each read of an entry."""
 
-    def __init__(self, to: str) -> None:
+    def __init__(self, to):
         super().__init__(_unchanged)
         self.to = to
 
-    async def _answer(self, node: Node, method: str, path: str, body: bytes) -> tuple[int, object, str | None] | None:
+    async def _answer(self, node, method, path, body):
         if method == "GET" and path.startswith("/api/v1/namespaces/bench-small-") and "/config/" in path:
             return 302, None, f"{self.to}{path}"
         return await super()._answer(node, method, path, body)
 
 
 @pytest.mark.parametrize("workers", ["0", pytest.param("1", marks=pytest.mark.slow)])
-def test_reads_that_are_sent_elsewhere_are_failures_and_the_key_stays(workers: str, tmp_path: Path) -> None:
+def test_reads_that_are_sent_elsewhere_are_failures_and_the_key_stays(workers, tmp_path):
     with HostileServer(honest) as foreign, LyingCluster(_unchanged, Elsewhere(foreign.url)) as cluster:
         arguments = ["--headless", "--json", "--nodes", cluster.nodes, "--scenario", "read-10u", "--duration", "1"]
         ended = run([*arguments, "--workers", workers], tmp_path)

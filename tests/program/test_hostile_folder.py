@@ -1,11 +1,6 @@
 """No process that the program starts takes a module from the working directory. All are started by one function, which
 has a test of its own (`tests/core/test_child_process.py`); what takes long to start is tried behind ``-m slow``."""
 
-from __future__ import annotations
-
-from collections.abc import Iterator
-from pathlib import Path
-
 import pytest
 
 from confman_tui.cluster.faults.guard import Guard, Task
@@ -31,7 +26,7 @@ SHADOWED = (
 
 
 @pytest.fixture
-def taken(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
+def taken(tmp_path, monkeypatch):
     """The working directory holds a module of each of these names; those that somebody takes leave their name."""
     names = tmp_path / "taken"
     for name in SHADOWED:
@@ -43,13 +38,13 @@ def taken(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     assert not names.exists(), names.read_text()
 
 
-def test_the_guard_of_faults(taken: Path) -> None:
+def test_the_guard_of_faults(taken):
     guard = Guard()
     assert guard.do(Task("http://127.0.0.1:1", ("true",))).result(DEADLINE_S) == ""
     guard.close()
 
 
-async def test_the_observer(taken: Path) -> None:
+async def test_the_observer(taken):
     times = SharedWriteTimes()
     polls: list[Poll] = []
     observer = Observer(
@@ -67,7 +62,7 @@ async def test_the_observer(taken: Path) -> None:
 
 
 @pytest.mark.slow
-async def test_the_renderer(taken: Path) -> None:
+async def test_the_renderer(taken):
     answers: list[Rows] = []
     renderer = ChartRenderer()
     try:
@@ -78,13 +73,13 @@ async def test_the_renderer(taken: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_node(taken: Path) -> None:
+def test_a_node(taken):
     with ready_cluster(1) as cluster:
         assert len(cluster.pids) == 1
 
 
 @pytest.mark.slow
-def test_a_worker(taken: Path) -> None:
+def test_a_worker(taken):
     engine = Engine()
     engine.start()
     try:

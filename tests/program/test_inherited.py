@@ -1,9 +1,6 @@
 """What a process inherits from whoever started it, and was not meant for this program."""
 
-from __future__ import annotations
-
 import signal
-from pathlib import Path
 
 import pytest
 
@@ -18,7 +15,7 @@ FOR_OTHERS = {
 }
 
 
-def nohup_and_more() -> None:
+def nohup_and_more():
     """SIGHUP is ignored, as by nohup, and SIGINT, as for a shell's commands in the background. Some supervisors leave
     the others so."""
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGCHLD):
@@ -26,7 +23,7 @@ def nohup_and_more() -> None:
     signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 
 
-def test_ignored_signals_stay_ignored_and_others_variables_decide_nothing(tmp_path: Path) -> None:
+def test_ignored_signals_stay_ignored_and_others_variables_decide_nothing(tmp_path):
     program = StartedProgram(
         [*HEADLESS_DEMO, "--scenario", "write-1u", "--duration", "1"], tmp_path, inherit=nohup_and_more, **FOR_OTHERS
     )

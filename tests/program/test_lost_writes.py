@@ -1,17 +1,13 @@
 """The whole program against a cluster that breaks its promise: it must be caught each time."""
 
-from __future__ import annotations
-
 import csv
 import json
-from pathlib import Path
 from typing import Any
 
 import pytest
 
 from tests.support.lying_servers import LyingCluster, Whole, WritesOfTheRun
 from tests.support.program import run
-from tests.support.three_servers import Trio
 from tests.support.verdict_views import said_by_all
 
 pytestmark = pytest.mark.heavy
@@ -27,13 +23,13 @@ ATTEMPTS = 5
 class Lies:
     """Each of its lies once, about writes of the run, not about seeds or the probe's."""
 
-    def __init__(self, *kinds: str) -> None:
+    def __init__(self, *kinds):
         self._left = list(kinds)
         self._writes = WritesOfTheRun()
         self.keys: dict[str, str] = {}
         """Per lie, its key."""
 
-    def __call__(self, trio: Trio, number: int, namespace: str, key: str, value: str) -> str | None:
+    def __call__(self, trio, number, namespace, key, value):
         if not self._writes.takes(namespace, key) or self._writes.count % EVERY or not self._left:
             return None
         kind = self._left.pop(0)
@@ -60,7 +56,7 @@ class Lies:
         return None
 
 
-def judged(kinds: tuple[str, ...], home: Path, *more: str) -> tuple[dict[str, Any], int, str, Lies]:
+def judged(kinds, home, *more):
     """A run whose every node was read. A node that does not answer in time just then is left out, as it should be, but
     what is said of it then is not what it lied about: on a busy machine, again."""
     for attempt in range(ATTEMPTS):
@@ -75,7 +71,7 @@ def judged(kinds: tuple[str, ...], home: Path, *more: str) -> tuple[dict[str, An
     pytest.fail(f"nodes were silent in each of {ATTEMPTS} runs")
 
 
-def run_once(lies: Lies, home: Path, *more: str) -> tuple[dict[str, Any], int, str]:
+def run_once(lies, home, *more):
     with LyingCluster(lies) as cluster:
         arguments = ["--headless", "--json", "--nodes", cluster.nodes, "--scenario", "write-10u", "--duration", "1"]
         ended = run([*arguments, *more], home)
@@ -85,7 +81,7 @@ def run_once(lies: Lies, home: Path, *more: str) -> tuple[dict[str, Any], int, s
     return verification, ended.returncode, ended.stderr
 
 
-def test_a_broken_promise_is_exit_5_and_names_the_keys(tmp_path: Path) -> None:
+def test_a_broken_promise_is_exit_5_and_names_the_keys(tmp_path):
     kinds = ("lost", "lost on two", "altered", "phantom", "diverged", "late phantom")
     verification, code, said, lies = judged(kinds, tmp_path)
     assert len(lies.keys) == len(kinds), "each lie had its turn"
@@ -118,7 +114,7 @@ def test_a_broken_promise_is_exit_5_and_names_the_keys(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_differences_other_than_losses_are_counted_separately(tmp_path: Path) -> None:
+def test_differences_other_than_losses_are_counted_separately(tmp_path):
     verification, code, said, lies = judged(("stale", "recovered"), tmp_path)
     assert len(lies.keys) == 2, "each lie had its turn"
     assert code == 0, said
@@ -128,16 +124,16 @@ def test_differences_other_than_losses_are_counted_separately(tmp_path: Path) ->
 
 
 @pytest.mark.slow
-def test_writes_on_one_of_three_nodes_are_exit_11_while_the_others_cannot_be_read(tmp_path: Path) -> None:
+def test_writes_on_one_of_three_nodes_are_exit_11_while_the_others_cannot_be_read(tmp_path):
     """Whatever the one shows: that they stand on a majority is not shown by it."""
     writes = WritesOfTheRun()
 
-    def on_the_leader_alone(trio: Trio, number: int, namespace: str, key: str, value: str) -> str | None:
+    def on_the_leader_alone(trio, number, namespace, key, value):
         assert isinstance(trio, Whole)
         if writes.takes(namespace, key):
             trio.unreadable = {1, 2}
             trio.lose(namespace, key, 1, 2)
-        return None
+        return
 
     with LyingCluster(on_the_leader_alone) as cluster:
         arguments = ["--headless", "--nodes", cluster.nodes, "--scenario", "write-10u", "--duration", "1"]
@@ -153,16 +149,16 @@ def test_writes_on_one_of_three_nodes_are_exit_11_while_the_others_cannot_be_rea
     assert "1 of 3 nodes were read, which is no majority" in ended.stderr
 
 
-def test_without_verification_nothing_is_claimed(tmp_path: Path) -> None:
+def test_without_verification_nothing_is_claimed(tmp_path):
     verification, code, _ = run_once(Lies("lost"), tmp_path, "--verify", "off")
     assert (code, verification["judged"], verification["passed"], verification["checked"]) == (0, False, False, 0)
     assert "off" in verification["note"]
 
 
-def test_a_run_without_an_acknowledged_write_is_exit_11_and_says_why(tmp_path: Path) -> None:
+def test_a_run_without_an_acknowledged_write_is_exit_11_and_says_why(tmp_path):
     seeds: set[str] = set()
 
-    def forgetful(trio: Trio, number: int, namespace: str, key: str, value: str) -> str | None:
+    def forgetful(trio, number, namespace, key, value):
         if namespace.endswith("owner") or key in seeds:
             return None
         if len(seeds) < SEEDED:

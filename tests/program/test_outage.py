@@ -11,9 +11,7 @@ from __future__ import annotations
 
 import os
 from dataclasses import dataclass
-from pathlib import Path
 from statistics import median
-from typing import Any
 
 import pytest
 
@@ -37,17 +35,17 @@ class Round:
     observed_uncertainty: float
 
     @property
-    def inside(self) -> bool:
+    def inside(self):
         """Whether the observer's gap lies within the program's interval; all figures have three decimals."""
         return abs(self.observed - self.ours) <= self.half_width + 0.001
 
-    def __str__(self) -> str:
+    def __str__(self):
         verdict = "" if self.inside else "  OUTSIDE"
         theirs = f"{self.observed:.3f} (at most {self.observed_uncertainty:.3f} less)"
         return f"{self.ours:.3f} ± {self.half_width:.3f} | {theirs}{verdict}"
 
 
-def compare(document: dict[str, Any], report: dict[str, Any], seconds: list[float]) -> list[Round]:
+def compare(document, report, seconds):
     """Each round beside the longest gap that the observer saw around it."""
     compared = []
     for row, gap in zip(document["rounds"], gaps_around(document["rounds"], report["gaps"], seconds), strict=True):
@@ -59,7 +57,7 @@ def compare(document: dict[str, Any], report: dict[str, Any], seconds: list[floa
 @pytest.mark.slow
 @pytest.mark.timeout(ROUNDS * 30 + 180)
 @pytest.mark.parametrize("fault", ["kill", "pause", "isolate"])
-def test_the_observers_gap_lies_within_what_the_drill_reports(fault: str, tmp_path: Path) -> None:
+def test_the_observers_gap_lies_within_what_the_drill_reports(fault, tmp_path):
     arguments = ["--rounds", str(ROUNDS), "--fault", fault, *os.environ.get("OUTAGE_ARGUMENTS", "").split()]
     document, report, code = observed_drill(arguments, tmp_path, ROUNDS * 30.0)
     assert code == 0, document["verdict"]

@@ -1,29 +1,26 @@
 """Standard streams that are closed, full or left by their reader: the run and its clean-up stay whole."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys
 import urllib.request
-from pathlib import Path
 
 import pytest
 
-from confman_tui.demo.supervisor import DemoCluster
+from tests.support.kept_runs import kept
 from tests.support.keys import ADMIN
-from tests.support.program import PROGRAM, StartedProgram, environment
+from tests.support.program import PROGRAM, StartedProgram, environment, run
 from tests.support.waiting import DEADLINE_S
 
 HEADERS = {"X-Api-Key": ADMIN}
 
 
 @pytest.fixture
-def url(node: DemoCluster) -> str:
+def url(node):
     return node.urls[0]
 
 
-def shell(redirection: str, url: str, home: Path) -> subprocess.CompletedProcess[str]:
+def shell(redirection, url, home):
     """A short run with its streams as the shell's redirection makes them; its exit code is the whole's."""
     line = f'set -o pipefail; "$@" --headless --nodes {url} --scenario write-1u --duration 300ms {redirection}'
     return subprocess.run(
@@ -38,7 +35,7 @@ def shell(redirection: str, url: str, home: Path) -> subprocess.CompletedProcess
     )
 
 
-def assert_cleaned(url: str) -> None:
+def assert_cleaned(url):
     asked = urllib.request.Request(f"{url}/api/v1/namespaces", headers=HEADERS)
     with urllib.request.urlopen(asked) as answer:
         assert json.load(answer) == []
@@ -52,7 +49,7 @@ def assert_cleaned(url: str) -> None:
     ],
 )
 @pytest.mark.heavy
-def test_a_stream_that_is_closed_or_left_ends_nothing(redirection: str, url: str, tmp_path: Path) -> None:
+def test_a_stream_that_is_closed_or_left_ends_nothing(redirection, url, tmp_path):
     ended = shell(redirection, url, tmp_path)
     assert ended.returncode == 0, ended.stderr
     assert "Traceback" not in ended.stderr
@@ -61,7 +58,7 @@ def test_a_stream_that_is_closed_or_left_ends_nothing(redirection: str, url: str
 
 
 @pytest.mark.heavy
-def test_a_result_that_can_not_be_written_is_reported(url: str, tmp_path: Path) -> None:
+def test_a_result_that_can_not_be_written_is_reported(url, tmp_path):
     ended = shell(">/dev/full", url, tmp_path)
     assert ended.returncode == 2
     assert "confman-tui: standard output can't be written: No space left on device" in ended.stderr
@@ -70,7 +67,7 @@ def test_a_result_that_can_not_be_written_is_reported(url: str, tmp_path: Path) 
 
 
 @pytest.mark.heavy
-def test_a_scenario_without_any_success_is_exit_1(url: str, tmp_path: Path) -> None:
+def test_a_scenario_without_any_success_is_exit_1(url, tmp_path):
     """Somebody removes the seeded keys during the first scenario: the second finds none of them."""
     arguments = ["--headless", "--nodes", url, "--scenario", "read-1u", "--scenario", "read-10u", "--duration", "1"]
     started = StartedProgram(arguments, tmp_path)
@@ -88,7 +85,7 @@ def test_a_scenario_without_any_success_is_exit_1(url: str, tmp_path: Path) -> N
     assert_cleaned(url)
 
 
-def test_warnings_and_lost_tasks_are_none(url: str, tmp_path: Path) -> None:
+def test_warnings_and_lost_tasks_are_none(url, tmp_path):
     """In Python's development mode: unclosed sockets, coroutines never awaited, deprecated calls would be reported."""
     line = [PROGRAM[0], "-X", "dev", *PROGRAM[1:], "--headless", "--nodes", url, "--duration", "500ms"]
     ended = subprocess.run(
@@ -115,7 +112,7 @@ os.execv(sys.argv[1], sys.argv[1:])
 
 
 @pytest.mark.heavy
-def test_results_that_find_no_room_are_exit_12_and_the_figures_are_printed(url: str, tmp_path: Path) -> None:
+def test_results_that_find_no_room_are_exit_12_and_the_figures_are_printed(url, tmp_path):
     arguments = [*PROGRAM, "--headless", "--json", "--nodes", url, "--scenario", "write-1u", "--duration", "300ms"]
     ended = subprocess.run(
         [sys.executable, "-c", _LIMITED, *arguments],
@@ -137,7 +134,7 @@ def test_results_that_find_no_room_are_exit_12_and_the_figures_are_printed(url: 
 
 
 @pytest.mark.heavy
-def test_a_folder_that_is_gone_when_a_run_begins_costs_no_figures(url: str, tmp_path: Path) -> None:
+def test_a_folder_that_is_gone_when_a_run_begins_costs_no_figures(url, tmp_path):
     names = ("write-1u", "read-1u")
     arguments = ["--headless", "--json", "--nodes", url, "--duration", "700ms"]
     started = StartedProgram([*arguments, *(word for name in names for word in ("--scenario", name))], tmp_path)
@@ -153,3 +150,11 @@ def test_a_folder_that_is_gone_when_a_run_begins_costs_no_figures(url: str, tmp_
         (name, True) for name in names
     ]
     assert_cleaned(url)
+
+
+@pytest.mark.heavy
+def test_documents_on_standard_output_are_whole_in_any_locale(tmp_path):
+    kept(tmp_path / "results", 0, label="Größe ✓")
+    listed = run(["runs", "--json"], tmp_path, PYTHONIOENCODING="latin-1").stdout
+    assert json.loads(listed)["runs"][0]["label"] == "Größe ✓"
+    assert "Größe ✓" in run(["report", "latest", "-o", "-"], tmp_path, PYTHONIOENCODING="latin-1").stdout

@@ -1,9 +1,6 @@
 """``--namespace`` with ``--read-only``: what a cluster holds is read, and nothing else is done to it."""
 
-from __future__ import annotations
-
 import json
-from pathlib import Path
 
 import pytest
 
@@ -14,7 +11,7 @@ from tests.support.recording_servers import Recording
 pytestmark = pytest.mark.heavy
 
 
-def test_nothing_but_reads_reaches_the_cluster(tmp_path: Path) -> None:
+def test_nothing_but_reads_reaches_the_cluster(tmp_path):
     servers = Recording()
     with LyingCluster(lambda *_: None, servers) as cluster:
         for number in range(30):
@@ -51,7 +48,7 @@ def test_nothing_but_reads_reaches_the_cluster(tmp_path: Path) -> None:
         (["--namespace", "a", "--read-only", "--tier", "large"], "--read-only writes nothing, so leave --tier out"),
     ],
 )
-def test_wrong_input_gets_a_sentence(tmp_path: Path, arguments: list[str], sentence: str) -> None:
+def test_wrong_input_gets_a_sentence(tmp_path, arguments, sentence):
     done = run(["--headless", *arguments], tmp_path)
     assert done.returncode == 2
     assert sentence in done.stderr

@@ -1,17 +1,11 @@
 """``--reads`` of the whole program on the demo cluster: who is sent what, and where that is reported."""
 
-from __future__ import annotations
-
 import csv
 import json
 import urllib.request
-from collections.abc import Iterator
-from pathlib import Path
-from typing import Any
 
 import pytest
 
-from confman_tui.demo.supervisor import DemoCluster
 from tests.support.program import run
 from tests.support.ready_cluster import ready_cluster
 
@@ -21,25 +15,25 @@ PORTS = ("first", "leader", "last")
 
 
 @pytest.fixture(scope="module")
-def demo() -> Iterator[DemoCluster]:
+def demo():
     with ready_cluster(3, (400, 800)) as cluster:
         yield cluster
 
 
-def leads(url: str) -> bool:
+def leads(url):
     """Whether that node does."""
     with urllib.request.urlopen(f"{url}/health/ready") as answer:
         return bool(json.load(answer)["cluster"]["role"] == "leader")
 
 
-def leader_second(urls: tuple[str, ...]) -> list[str]:
+def leader_second(urls):
     """The nodes with the leader in second place, so that the entry is a follower."""
     (leading,) = [url for url in urls if leads(url)]
     first, last = (url for url in urls if url != leading)
     return [first, leading, last]
 
 
-def figures(scenario: str, reads: str, nodes: list[str], home: Path, *more: str) -> dict[str, Any]:
+def figures(scenario, reads, nodes, home, *more):
     """A short run's document; each node's entry by its place among the nodes."""
     flags = ["--headless", "--json", "--scenario", scenario, "--nodes", ",".join(nodes), "--duration", "400ms"]
     ended = run([*flags, *more], home, CONFMAN_BENCH_READS=reads)
@@ -54,7 +48,7 @@ def figures(scenario: str, reads: str, nodes: list[str], home: Path, *more: str)
 
 
 @pytest.mark.slow
-def test_one_reader_reads_from_the_entry_and_the_table_names_it(demo: DemoCluster, tmp_path: Path) -> None:
+def test_one_reader_reads_from_the_entry_and_the_table_names_it(demo, tmp_path):
     nodes = leader_second(demo.urls)
     for turned in (nodes, nodes[1:] + nodes[:1]):
         outcome = figures("read-1u", "all", turned, tmp_path)
@@ -71,15 +65,13 @@ def test_one_reader_reads_from_the_entry_and_the_table_names_it(demo: DemoCluste
 
 @pytest.mark.slow
 @pytest.mark.parametrize("more", [(), ("--workers", "1")], ids=["in_process", "worker"])
-def test_with_entry_mixed_writes_go_there_too_and_are_redirected(
-    demo: DemoCluster, tmp_path: Path, more: tuple[str, ...]
-) -> None:
+def test_with_entry_mixed_writes_go_there_too_and_are_redirected(demo, tmp_path, more):
     outcome = figures("mixed-10u", "entry", leader_second(demo.urls), tmp_path, *more)
     assert list(outcome["nodes"]) == ["first"]
     assert outcome["redirected"] == outcome["nodes"]["first"]["writes"] == outcome["writes_ok"] > 0
 
 
-def test_with_followers_reads_leave_the_leader_alone_and_writes_go_to_it(demo: DemoCluster, tmp_path: Path) -> None:
+def test_with_followers_reads_leave_the_leader_alone_and_writes_go_to_it(demo, tmp_path):
     outcome = figures("mixed-10u", "followers", leader_second(demo.urls), tmp_path)
     nodes = outcome["nodes"]
     assert set(nodes) == set(PORTS)
@@ -89,7 +81,7 @@ def test_with_followers_reads_leave_the_leader_alone_and_writes_go_to_it(demo: D
 
 
 @pytest.mark.slow
-def test_pure_writes_go_to_the_leader_whatever_reads_do(demo: DemoCluster, tmp_path: Path) -> None:
+def test_pure_writes_go_to_the_leader_whatever_reads_do(demo, tmp_path):
     nodes = leader_second(demo.urls)
     ended = run(
         *(

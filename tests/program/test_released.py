@@ -1,7 +1,5 @@
 """Results and settings that released versions wrote, opened on copies."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path
@@ -14,11 +12,11 @@ STORED = Path(__file__).parent.parent / "data" / "stored"
 
 
 @pytest.fixture
-def said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+def said(monkeypatch, tmp_path, capsys):
     """What a command prints that ends with 0 and complains of nothing."""
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
 
-    def run(*words: str) -> str:
+    def run(*words):
         code = main(list(words))
         out, err = capsys.readouterr()
         assert (code, err) == (0, "")
@@ -27,7 +25,7 @@ def said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.Capture
     return run
 
 
-def test_results_of_a_version_without_folders_of_runs(tmp_path: Path, said) -> None:
+def test_results_of_a_version_without_folders_of_runs(tmp_path, said):
     folder = shutil.copytree(STORED / "results-1", tmp_path / "results")
     where = ("--output-dir", str(folder))
     listed = json.loads(said("runs", "--json", *where))
@@ -50,7 +48,7 @@ def test_results_of_a_version_without_folders_of_runs(tmp_path: Path, said) -> N
     assert "write-10u" in said("--results-only", *where), "the files stay where scripts look for them"
 
 
-def test_kept_runs(tmp_path: Path, said) -> None:
+def test_kept_runs(tmp_path, said):
     folder = shutil.copytree(STORED / "results-2", tmp_path / "results")
     where = ("--output-dir", str(folder))
     listed = json.loads(said("runs", "--json", *where))
@@ -65,7 +63,7 @@ def test_kept_runs(tmp_path: Path, said) -> None:
 
 
 @pytest.mark.parametrize("version", [1, 2])
-def test_settings_files(tmp_path: Path, version: int, said) -> None:
+def test_settings_files(tmp_path, version, said):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
     shutil.copy(STORED / f"config-{version}.toml", file)

@@ -10,10 +10,8 @@ either from looking more often, as they say themselves.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
 from datetime import datetime
-from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import pytest
 
@@ -32,7 +30,7 @@ class Seen(NamedTuple):
     """From its look before to the end of this one."""
 
 
-def first(looks: Iterable[tuple[float, float, bool]], at: float) -> Seen:
+def first(looks, at):
     """The end of the first look (sent, answered, whether it shows the step) that shows it."""
     before = at
     for sent, answered, shows in looks:
@@ -42,7 +40,7 @@ def first(looks: Iterable[tuple[float, float, bool]], at: float) -> Seen:
     raise AssertionError("the observer never saw it")
 
 
-def seen_by(report: dict[str, Any], node: str, at: float) -> tuple[Seen, Seen, Seen]:
+def seen_by(report, node, at):
     """When that node answered, followed and had caught up, in seconds after its fault's end."""
     polls, leading = [], (-1, "")
     for one, sent, answered, ready, role, leader, term in sorted(report["health"], key=lambda row: float(row[2])):
@@ -60,7 +58,7 @@ def seen_by(report: dict[str, Any], node: str, at: float) -> tuple[Seen, Seen, S
 @pytest.mark.slow
 @pytest.mark.timeout(ROUNDS * 40 + 180)
 @pytest.mark.parametrize("fault", ["kill", "pause", "isolate"])
-def test_each_step_of_a_return_is_when_the_observer_saw_it(fault: str, tmp_path: Path) -> None:
+def test_each_step_of_a_return_is_when_the_observer_saw_it(fault, tmp_path):
     arguments = ["--rounds", str(ROUNDS), "--fault", fault]
     document, report, _ = observed_drill(arguments, tmp_path, ROUNDS * 40.0, RETURN_OBSERVER)
     # on a busy machine a round may find no steady state, and hurt nobody

@@ -1,12 +1,9 @@
 """Kept runs of the real program: one that is killed in the middle, and ``confman-tui runs`` behind it."""
 
-from __future__ import annotations
-
 import csv
 import signal
 import subprocess
 import sys
-from pathlib import Path
 
 from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
@@ -25,25 +22,25 @@ from tests.support.program import PROGRAM, StartedProgram, environment
 from tests.support.waiting import DEADLINE_S, wait_for
 
 
-def seconds_in(path: Path) -> int:
+def seconds_in(path):
     with path.open(newline="") as stream:
         return len(list(csv.DictReader(stream)))
 
 
-def listed(home: Path, *words: str) -> str:
+def listed(home, *words):
     """What ``confman-tui runs`` prints."""
     settings = resolve("runs", {"output-dir": str(home / "results")}, {}, words=words).settings
     return run_runs(settings)[0]
 
 
-def test_the_files_of_a_killed_run_stay_readable_and_are_marked(tmp_path: Path) -> None:
+def test_the_files_of_a_killed_run_stay_readable_and_are_marked(tmp_path):
     store = RunStore(tmp_path / "results")
 
-    def timeline() -> Path | None:
+    def timeline():
         found = sorted((tmp_path / "results").glob("runs/*/*_timeline.csv.part"))
         return found[0] if found else None
 
-    def two_seconds() -> bool:
+    def two_seconds():
         path = timeline()
         return path is not None and seconds_in(path) >= 2
 
@@ -79,7 +76,7 @@ os.execv(sys.argv[1], sys.argv[1:])
 """
 
 
-def test_a_full_disk_is_reported_during_the_run_and_earlier_runs_stay_whole(tmp_path: Path) -> None:
+def test_a_full_disk_is_reported_during_the_run_and_earlier_runs_stay_whole(tmp_path):
     """A limit of the kernel on the size of files stands for it."""
     earlier = kept(tmp_path / "results", 0, result_samples.result())
     before = {path.name: path.read_bytes() for path in earlier.path.iterdir()}

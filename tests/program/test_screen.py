@@ -1,11 +1,7 @@
 """The whole program on a real terminal (a pseudo-terminal of 120×40), with real keys and real signals."""
 
-from __future__ import annotations
-
 import os
 import signal
-from collections.abc import Callable
-from pathlib import Path
 
 import psutil
 import pytest
@@ -22,7 +18,7 @@ SEEDED = 100
 
 
 @pytest.fixture
-def home(tmp_path: Path) -> Path:
+def home(tmp_path):
     return tmp_path
 
 
@@ -33,7 +29,7 @@ NODE, POLLING, RENDERER = (
 )
 
 
-def test_a_key_runs_a_scenario_and_q_leaves_a_whole_terminal(home: Path) -> None:
+def test_a_key_runs_a_scenario_and_q_leaves_a_whole_terminal(home):
     screen = TerminalProgram([*SCREEN_DEMO, "--duration", "1"], home)
     try:
         screen.wait_idle()
@@ -56,14 +52,14 @@ def test_a_key_runs_a_scenario_and_q_leaves_a_whole_terminal(home: Path) -> None
     screen.assert_nothing_left()
 
 
-def test_the_leader_dies_while_users_write(home: Path) -> None:
+def test_the_leader_dies_while_users_write(home):
     """The writers move by themselves, the run ends with its figures, and nothing that was acknowledged is lost."""
     screen = TerminalProgram([*SCREEN_DEMO, "--duration", "90"], home)
     try:
         screen.wait_idle()
         screen.press("2")
 
-        def whole_seconds() -> list[dict[str, str]]:
+        def whole_seconds():
             """Those in which users wrote and none failed."""
             seconds = seconds_of(home / "results", "small-write-10u")
             rows = [row for row in seconds if row["term"] and row["ok"] != "0"]
@@ -89,7 +85,7 @@ def test_the_leader_dies_while_users_write(home: Path) -> None:
     screen.assert_nothing_left()
 
 
-def test_a_stopped_run_is_still_verified(home: Path) -> None:
+def test_a_stopped_run_is_still_verified(home):
     with Server() as server:
         screen = TerminalProgram(["--nodes", server.url, "--host", server.url], home)
         try:
@@ -109,7 +105,7 @@ def test_a_stopped_run_is_still_verified(home: Path) -> None:
         screen.assert_nothing_left()
 
 
-def test_the_whole_screen_is_drawn_again_where_something_wrote_over_it(home: Path) -> None:
+def test_the_whole_screen_is_drawn_again_where_something_wrote_over_it(home):
     """On a console, whose font has few signs and which has 16 colours, whatever the terminal before it had."""
     with Server() as server:
         screen = TerminalProgram(["--nodes", server.url, "--host", server.url], home, TERM="linux")
@@ -117,7 +113,7 @@ def test_the_whole_screen_is_drawn_again_where_something_wrote_over_it(home: Pat
             screen.wait_idle()
             screen.wait_shows("scenarios")
 
-            def drawn_after(what: Callable[[], object]) -> None:
+            def drawn_after(what):
                 seen = len(screen.written)
                 what()
                 wait_for(
@@ -139,7 +135,7 @@ def test_the_whole_screen_is_drawn_again_where_something_wrote_over_it(home: Pat
         screen.assert_nothing_left()
 
 
-def test_sigkill_of_the_screen_leaves_no_process(home: Path) -> None:
+def test_sigkill_of_the_screen_leaves_no_process(home):
     screen = TerminalProgram(SCREEN_DEMO, home)
     try:
         screen.wait_idle()

@@ -8,9 +8,8 @@ from __future__ import annotations
 import contextlib
 import signal
 import socket
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
 
@@ -35,13 +34,13 @@ ENDINGS: dict[str, Callable[[TerminalProgram], object]] = {
 }
 
 
-def silent() -> Iterator[tuple[str, Callable[..., object]]]:
+def silent():
     """A node that takes connections and never answers."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
         yield f"http://127.0.0.1:{listener.getsockname()[1]}", lambda **wanted: None
 
 
-def answering() -> Iterator[tuple[str, Callable[..., object]]]:
+def answering():
     """A node that answers, in a way that can be changed."""
     with Server() as server:
         yield server.url, server.control
@@ -50,7 +49,7 @@ def answering() -> Iterator[tuple[str, Callable[..., object]]]:
 class Phase:
     """How the program gets into one phase, and how it is seen to be there."""
 
-    def __init__(self, home: Path, name: str, stack: contextlib.ExitStack) -> None:
+    def __init__(self, home, name, stack):
         self.name = name
         self.control: Callable[..., object] = lambda **wanted: None
         if name == "election":
@@ -65,7 +64,7 @@ class Phase:
         self.screen = TerminalProgram(arguments, home)
         stack.callback(self.screen.end)
 
-    def lead_there(self) -> None:
+    def lead_there(self):
         """Press what leads there, and wait until it has begun."""
         screen = self.screen
         if self.name in ("running", "election", "verifying"):
@@ -103,7 +102,7 @@ PHASES: dict[str, tuple[str, ...]] = {
 another phase's in the phase that has the most to end. The slow tests try all that is left."""
 
 
-def end_in(phase: str, ending: str, home: Path) -> None:
+def end_in(phase, ending, home):
     """One program, from its start to its end."""
     with contextlib.ExitStack() as stack:
         made = Phase(home, phase, stack)
@@ -122,7 +121,7 @@ def end_in(phase: str, ending: str, home: Path) -> None:
         screen.assert_nothing_left()
 
 
-def end_in_each(phase: str, endings: Iterable[str], home: Path) -> None:
+def end_in_each(phase, endings, home):
     """One program per ending, beside each other, because most of the time goes into starting them; each has a terminal,
     a home and a cluster of its own."""
     with ThreadPoolExecutor(4) as pool:
@@ -135,13 +134,13 @@ def end_in_each(phase: str, endings: Iterable[str], home: Path) -> None:
     "phase",
     [pytest.param(phase, marks=pytest.mark.slow) if phase not in ("seeding", "running") else phase for phase in PHASES],
 )
-def test_it_ends_in_order_in_every_phase(phase: str, tmp_path: Path) -> None:
+def test_it_ends_in_order_in_every_phase(phase, tmp_path):
     end_in_each(phase, PHASES[phase], tmp_path)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("phase", PHASES)
-def test_it_ends_in_order_in_every_phase_by_every_other_ending(phase: str, tmp_path: Path) -> None:
+def test_it_ends_in_order_in_every_phase_by_every_other_ending(phase, tmp_path):
     end_in_each(phase, [ending for ending in ENDINGS if ending not in PHASES[phase]], tmp_path)
 
 
@@ -152,7 +151,7 @@ def test_it_ends_in_order_in_every_phase_by_every_other_ending(phase: str, tmp_p
         *("verifying", "cleaning"),
     ],
 )
-def test_a_person_in_a_hurry_waits_for_nothing(phase: str, tmp_path: Path) -> None:
+def test_a_person_in_a_hurry_waits_for_nothing(phase, tmp_path):
     """The node answers nothing any more while the program goes: it did not wait for an answer, nor for its limits."""
     with contextlib.ExitStack() as stack:
         made = Phase(tmp_path / "home", phase, stack)
@@ -174,7 +173,7 @@ def test_a_person_in_a_hurry_waits_for_nothing(phase: str, tmp_path: Path) -> No
 
 
 @pytest.mark.slow
-def test_the_process_that_polls_is_started_anew(tmp_path: Path) -> None:
+def test_the_process_that_polls_is_started_anew(tmp_path):
     """It is killed while users write: their run goes on and ends with its figures, and nothing is left."""
     with Server() as server:
         screen = TerminalProgram(["--nodes", server.url, "--host", server.url, "--duration", "4"], tmp_path)
@@ -196,7 +195,7 @@ def test_the_process_that_polls_is_started_anew(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     "keys", ["", pytest.param("qqq", marks=pytest.mark.slow)], ids=["after it was shown", "at once"]
 )
-def test_a_run_that_lost_its_workers_gives_the_code_of_that(keys: str, tmp_path: Path) -> None:
+def test_a_run_that_lost_its_workers_gives_the_code_of_that(keys, tmp_path):
     """As without a screen; if the user leaves at once, 130 takes precedence, and the reason is still printed."""
     with Server() as server:
         screen = TerminalProgram(["--nodes", server.url, "--host", server.url, "--workers", "2"], tmp_path)
@@ -220,7 +219,7 @@ def test_a_run_that_lost_its_workers_gives_the_code_of_that(keys: str, tmp_path:
 
 
 @pytest.mark.slow
-def test_a_key_pressed_too_early_is_kept_and_s_forgets_it(tmp_path: Path) -> None:
+def test_a_key_pressed_too_early_is_kept_and_s_forgets_it(tmp_path):
     with Server(delay_ms=200) as server:
         screen = TerminalProgram(["--nodes", server.url, "--host", server.url, "--duration", "1"], tmp_path)
         try:

@@ -1,16 +1,12 @@
 """Series, sweeps, repeats and warm-up, through the whole program: on a real cluster of one node, and as a shell runs
 them."""
 
-from __future__ import annotations
-
 import asyncio
 import csv
 import json
 import signal
-from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -18,7 +14,6 @@ import pytest
 from confman_tui.cli import make_demo
 from confman_tui.cluster.client import ConfmanClient
 from confman_tui.core.errors import EXIT_INTERRUPTED, UsageError
-from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.session.events import (
     SampleRecorded,
     ScenarioEnded,
@@ -38,13 +33,13 @@ pytestmark = pytest.mark.heavy
 
 
 @pytest.fixture
-def server() -> Iterator[Server]:
+def server():
     with Server() as server:
         yield server
 
 
 @asynccontextmanager
-async def benchmark(node: DemoCluster, home: Path, **changes: Any) -> AsyncIterator[tuple[Session, RecordedEvents]]:
+async def benchmark(node, home, **changes):
     recorded = RecordedEvents()
     session = Session(replace(settings_for(node.urls[0], home), **changes), recorded, make_demo, interactive=True)
     try:
@@ -54,7 +49,7 @@ async def benchmark(node: DemoCluster, home: Path, **changes: Any) -> AsyncItera
         await session.close()
 
 
-async def count_entries(node: DemoCluster) -> int:
+async def count_entries(node):
     client = ConfmanClient(ADMIN, nodes=node.urls)
     try:
         return await client.count_entries(node.urls[0])
@@ -62,12 +57,12 @@ async def count_entries(node: DemoCluster) -> int:
         await client.aclose()
 
 
-def document(path: Path) -> dict[str, Any]:
+def document(path):
     content: dict[str, Any] = json.loads(path.read_text(encoding="utf-8"))
     return content
 
 
-async def test_a_series_of_users_finds_the_same_data_at_each_step(node: DemoCluster, tmp_path: Path) -> None:
+async def test_a_series_of_users_finds_the_same_data_at_each_step(node, tmp_path):
     async with benchmark(node, tmp_path, user_steps=(1, 3), step_s=0.5) as (session, recorded):
         await run_series(session, ["write-stress-10u"])
         (series,) = session.series
@@ -92,7 +87,7 @@ async def test_a_series_of_users_finds_the_same_data_at_each_step(node: DemoClus
 
 
 @pytest.mark.slow
-async def test_a_series_of_payloads_reads_values_of_that_size(node: DemoCluster, tmp_path: Path) -> None:
+async def test_a_series_of_payloads_reads_values_of_that_size(node, tmp_path):
     sizes: list[int] = []
     async with benchmark(node, tmp_path, payload_bytes=10, payload_steps=(10, 3000), step_s=0.4) as (
         session,
@@ -102,14 +97,14 @@ async def test_a_series_of_payloads_reads_values_of_that_size(node: DemoCluster,
         try:
             waiting: list[asyncio.Task[None]] = []
 
-            async def look() -> None:
+            async def look():
                 entries = await client.list_entries(node.urls[0], "bench-small-000")
                 sizes.append(len(entries[0].value))
 
-            def watch() -> None:
+            def watch():
                 recorded.when(lambda event: isinstance(event, SampleRecorded), looked)
 
-            def looked() -> None:
+            def looked():
                 waiting.append(asyncio.create_task(look()))
                 watch()
 
@@ -127,7 +122,7 @@ async def test_a_series_of_payloads_reads_values_of_that_size(node: DemoCluster,
             await client.aclose()
 
 
-async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(node: DemoCluster, tmp_path: Path) -> None:
+async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(node, tmp_path):
     async with benchmark(node, tmp_path, entries=(50, 100, 300), duration_s=0.5) as (session, recorded):
         await run_sweep(session)
         (series,) = session.series
@@ -155,9 +150,7 @@ async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(node:
     assert await count_entries(node) == 0
 
 
-async def test_a_sweep_on_a_cluster_with_leftovers_reads_and_writes_at_the_same_size(
-    node: DemoCluster, tmp_path: Path
-) -> None:
+async def test_a_sweep_on_a_cluster_with_leftovers_reads_and_writes_at_the_same_size(node, tmp_path):
     """Its own cleaning before the writes took away what it had counted before the reads."""
     client = ConfmanClient(ADMIN, nodes=node.urls)
     try:
@@ -174,9 +167,7 @@ async def test_a_sweep_on_a_cluster_with_leftovers_reads_and_writes_at_the_same_
 
 
 @pytest.mark.slow
-async def test_a_sweep_that_is_stopped_keeps_its_figures_and_takes_its_entries_away(
-    node: DemoCluster, tmp_path: Path
-) -> None:
+async def test_a_sweep_that_is_stopped_keeps_its_figures_and_takes_its_entries_away(node, tmp_path):
     async with benchmark(node, tmp_path, entries=(200, 400), duration_s=0.4) as (session, recorded):
         recorded.when(lambda event: isinstance(event, SeriesStepEnded), session.stop)
         await run_sweep(session)
@@ -190,9 +181,7 @@ async def test_a_sweep_that_is_stopped_keeps_its_figures_and_takes_its_entries_a
 
 
 @pytest.mark.slow
-async def test_repeats_start_from_the_same_data_and_are_compared_with_the_kept_run(
-    node: DemoCluster, tmp_path: Path
-) -> None:
+async def test_repeats_start_from_the_same_data_and_are_compared_with_the_kept_run(node, tmp_path):
     async with benchmark(node, tmp_path, repeat=2, duration_s=0.5, warmup_s=1.0) as (session, recorded):
         (first,) = await run_series(session, ["write-10u"])
         assert session.results == (first,)
@@ -223,7 +212,7 @@ async def test_repeats_start_from_the_same_data_and_are_compared_with_the_kept_r
         assert [row["warmup"] for row in csv.DictReader(stream)] == ["1", "0"]
 
 
-async def test_a_stop_between_repeats_keeps_those_before(node: DemoCluster, tmp_path: Path) -> None:
+async def test_a_stop_between_repeats_keeps_those_before(node, tmp_path):
     async with benchmark(node, tmp_path, repeat=5, duration_s=0.4) as (session, recorded):
         recorded.when(lambda event: isinstance(event, ScenarioEnded) and len(event.result.repeats) == 2, session.stop)
         (result,) = await run_series(session, ["read-1u"])
@@ -232,7 +221,7 @@ async def test_a_stop_between_repeats_keeps_those_before(node: DemoCluster, tmp_
 
 
 @pytest.mark.slow
-def test_a_series_without_a_screen_prints_its_table_and_its_files(server: Server, tmp_path: Path) -> None:
+def test_a_series_without_a_screen_prints_its_table_and_its_files(server, tmp_path):
     flags = ["--headless", "--nodes", server.url, "--scenario", "read-1u", "--users", "1,2,4", "--step", "500ms"]
     ended = run(flags, tmp_path)
     assert ended.returncode == 0, ended.stderr
@@ -245,7 +234,7 @@ def test_a_series_without_a_screen_prints_its_table_and_its_files(server: Server
 
 
 @pytest.mark.slow
-def test_a_sweep_and_a_warm_up_as_json(server: Server, tmp_path: Path) -> None:
+def test_a_sweep_and_a_warm_up_as_json(server, tmp_path):
     flags = ["sweep", "--nodes", server.url, "--entries", "100", "--duration", "400ms", "--warmup", "1", "--json"]
     ended = run(flags, tmp_path)
     assert ended.returncode == 0, ended.stderr
@@ -261,7 +250,7 @@ def test_a_sweep_and_a_warm_up_as_json(server: Server, tmp_path: Path) -> None:
     assert server.control(values=True)["values"] == {}
 
 
-def test_a_run_that_is_ended_in_its_warm_up_leaves_no_figures_and_no_data(server: Server, tmp_path: Path) -> None:
+def test_a_run_that_is_ended_in_its_warm_up_leaves_no_figures_and_no_data(server, tmp_path):
     flags = ["--headless", "--nodes", server.url, "--scenario", "mixed-10u", "--warmup", "60", "--json"]
     program = StartedProgram(flags, tmp_path)
     program.wait_said("warming up")
@@ -273,7 +262,7 @@ def test_a_run_that_is_ended_in_its_warm_up_leaves_no_figures_and_no_data(server
     assert server.control(values=True)["values"] == {}
 
 
-def test_a_series_cut_short_by_a_signal_reports_what_it_has(server: Server, tmp_path: Path) -> None:
+def test_a_series_cut_short_by_a_signal_reports_what_it_has(server, tmp_path):
     flags = ["--headless", "--nodes", server.url, "--scenario", "read-1u", "--users", "1,2,4", "--step", "500ms"]
     program = StartedProgram(flags, tmp_path)
     program.wait_said("step 2 of 3")

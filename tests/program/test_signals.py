@@ -1,12 +1,9 @@
 """Signals from the program's first line to its last: one ends it in order, two at once, whatever it waits for."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal
 import subprocess
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -37,13 +34,13 @@ AFTER = "import atexit\natexit.register(stay)\n"
 
 
 @pytest.fixture
-def cluster() -> Iterator[StallingCluster]:
+def cluster():
     with StallingCluster() as cluster:
         yield cluster
 
 
 @pytest.mark.parametrize("where", ["before", "after"])
-def test_before_a_front_end_stands_and_after_it_has_ended(where: str, tmp_path: Path) -> None:
+def test_before_a_front_end_stands_and_after_it_has_ended(where, tmp_path):
     """While it imports its packages, and while it does what is to be done at its exit."""
     mark = tmp_path / "there"
     module, then = ("platformdirs.py", BEFORE) if where == "before" else ("sitecustomize.py", AFTER)
@@ -65,7 +62,7 @@ def test_before_a_front_end_stands_and_after_it_has_ended(where: str, tmp_path: 
         assert (program.returncode, errors) == (EXIT_INTERRUPTED, ""), number.name
 
 
-def test_the_first_ends_a_wait_and_the_second_the_program(cluster: StallingCluster, tmp_path: Path) -> None:
+def test_the_first_ends_a_wait_and_the_second_the_program(cluster, tmp_path):
     """A node that says it is well and answers nothing else: neither its data nor the cleaning gets on."""
     started = StartedProgram(["--headless", "--nodes", cluster.nodes, *HOUR], tmp_path)
     try:
@@ -86,7 +83,7 @@ def test_the_first_ends_a_wait_and_the_second_the_program(cluster: StallingClust
 
 
 @pytest.mark.slow
-def test_one_is_enough_where_no_node_answers_anything(cluster: StallingCluster, tmp_path: Path) -> None:
+def test_one_is_enough_where_no_node_answers_anything(cluster, tmp_path):
     cluster.stall(everything)
     arguments = {"finding": ["--headless"], "worker": ["--headless", "--workers", "1"], "clean": ["clean", "--yes"]}
     programs = []
@@ -108,7 +105,7 @@ def test_one_is_enough_where_no_node_answers_anything(cluster: StallingCluster, 
             started.process.kill()
 
 
-def test_the_second_signal_ends_it_even_if_its_output_is_not_read(cluster: StallingCluster, tmp_path: Path) -> None:
+def test_the_second_signal_ends_it_even_if_its_output_is_not_read(cluster, tmp_path):
     """Its standard error is a pipe that is full: it waits in the middle of a line."""
     cluster.stall(everything)
     source, sink = os.pipe()
@@ -134,7 +131,7 @@ def test_the_second_signal_ends_it_even_if_its_output_is_not_read(cluster: Stall
         os.close(sink)
 
 
-def test_the_second_ends_a_worker(tmp_path: Path) -> None:
+def test_the_second_ends_a_worker(tmp_path):
     """It waits for its requests in flight, and their node answers nothing any more."""
     given = {VARIABLE: "00112233445566778899aabbccddeeff"}
     address = f"127.0.0.1:{free_port()}"
@@ -171,7 +168,7 @@ if "confman_tui.demo.node" in sys.orig_argv:
 """A node ignores the request to end: the program waits for it, and then kills it."""
 
 
-def test_the_second_ends_the_embedded_cluster(tmp_path: Path) -> None:
+def test_the_second_ends_the_embedded_cluster(tmp_path):
     first = tmp_path / "kept"
     first.mkdir()
     (first / "sitecustomize.py").write_text(DEAF)
@@ -190,14 +187,14 @@ def test_the_second_ends_the_embedded_cluster(tmp_path: Path) -> None:
     started.assert_nothing_left()
 
 
-def _ended_by(program: subprocess.Popen[bytes], number: signal.Signals) -> bool:
+def _ended_by(program, number):
     """Whether it has ended; if not, it gets one more signal."""
     if program.poll() is None:
         program.send_signal(number)
     return program.poll() is not None
 
 
-def _writes_to_stderr(pid: int) -> bool:
+def _writes_to_stderr(pid):
     """Whether its main thread is in a system call that has the standard error as its first argument."""
     try:
         words = Path(f"/proc/{pid}/syscall").read_text().split()
@@ -207,7 +204,7 @@ def _writes_to_stderr(pid: int) -> bool:
 
 
 @pytest.mark.parametrize("output", [pytest.param("taken", marks=pytest.mark.slow), "stopped"])
-def test_the_second_ends_the_screen(output: str, cluster: StallingCluster, tmp_path: Path) -> None:
+def test_the_second_ends_the_screen(output, cluster, tmp_path):
     """Also where the terminal takes no more output."""
     screen = TerminalProgram(["--nodes", cluster.nodes, *HOUR], tmp_path)
     try:

@@ -7,10 +7,6 @@ lost, nothing may be left over, and the memory of each process, the nodes' too, 
 the time. `tests/support/soak.py` says why it can be.
 """
 
-from __future__ import annotations
-
-from pathlib import Path
-
 import pytest
 
 from confman_tui.demo.supervisor import DemoCluster
@@ -25,12 +21,12 @@ COMPACT_AFTER = 1_000
 
 @pytest.mark.slow
 @pytest.mark.timeout(4 * SECONDS + 600)
-def test_half_an_hour_of_kills_and_pauses(tmp_path: Path) -> None:
+def test_half_an_hour_of_kills_and_pauses(tmp_path):
     with DemoCluster(3, "auto", (300, 600), compact_after=COMPACT_AFTER) as cluster:
         wait_agreed(cluster)
         folder, pids = cluster.data_folder, set(cluster.pids.values())
 
-        def node_pids() -> dict[str, int]:
+        def node_pids():
             found = {f"node {url}": pid for url, pid in cluster.pids.items()}
             pids.update(found.values())
             return found

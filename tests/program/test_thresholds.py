@@ -1,15 +1,11 @@
 """Thresholds of real runs: on a cluster of one node, within a session and as a shell runs them."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.results.contents import load
 from confman_tui.results.model import ThresholdState
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ThresholdsChanged
@@ -25,7 +21,7 @@ ABORT = "write.max[1s]<1us abort"
 
 
 @pytest.mark.slow
-async def test_abort_ends_a_run_and_its_repeats_but_no_other_scenario(node: DemoCluster, tmp_path: Path) -> None:
+async def test_abort_ends_a_run_and_its_repeats_but_no_other_scenario(node, tmp_path):
     recorded = RecordedEvents()
     settings = replace(
         settings_for(node.urls[0], tmp_path),
@@ -67,7 +63,7 @@ async def test_abort_ends_a_run_and_its_repeats_but_no_other_scenario(node: Demo
         ]
 
 
-def test_a_shell_gets_9_and_a_line_for_each_that_was_not_held(node: DemoCluster, tmp_path: Path) -> None:
+def test_a_shell_gets_9_and_a_line_for_each_that_was_not_held(node, tmp_path):
     ended = run(
         [
             *("--headless", "--nodes", node.urls[0], "--scenario", "read-1u", "--duration", "1", "--json"),

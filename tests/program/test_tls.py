@@ -1,10 +1,6 @@
 """The whole program with nodes that speak TLS: every phase, both clients, workers too."""
 
-from __future__ import annotations
-
 import json
-from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
@@ -12,14 +8,14 @@ from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_OK, EXIT_USAGE
 from confman_tui.settings.worker_token import VARIABLE
 from tests.support.odd_servers import free_port
 from tests.support.program import StartedProgram, run
-from tests.support.tls_cluster import Authority, TlsCluster, tls_cluster
+from tests.support.tls_cluster import Authority, tls_cluster
 
 TOKEN = "00112233445566778899aabbccddeeff"
 RUN = ["--headless", "--scenario", "mixed-10u", "--duration", "1", "--json"]
 
 
 @pytest.fixture(scope="module")
-def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsCluster]:
+def cluster(tmp_path_factory):
     with tls_cluster(tmp_path_factory.mktemp("tls")) as cluster:
         yield cluster
 
@@ -27,7 +23,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsCluster]:
 @pytest.mark.parametrize(
     "more", [pytest.param([], marks=pytest.mark.slow), ["--workers", "1"]], ids=["alone", "worker"]
 )
-def test_a_run_over_tls(cluster: TlsCluster, more: list[str], tmp_path: Path) -> None:
+def test_a_run_over_tls(cluster, more, tmp_path):
     ended = run(
         [*RUN, *cluster.flags, "--ca-file", str(cluster.authority.file), *more],
         tmp_path,
@@ -44,7 +40,7 @@ def test_a_run_over_tls(cluster: TlsCluster, more: list[str], tmp_path: Path) ->
 
 
 @pytest.mark.slow
-def test_a_worker_from_elsewhere_and_the_cleaning_afterwards(cluster: TlsCluster, tmp_path: Path) -> None:
+def test_a_worker_from_elsewhere_and_the_cleaning_afterwards(cluster, tmp_path):
     """Each is given the CA itself."""
     trusting, given = ["--ca-file", str(cluster.authority.file)], {VARIABLE: TOKEN}
     address = f"127.0.0.1:{free_port()}"
@@ -83,7 +79,7 @@ def test_the_other_commands_over_tls(cluster, command, tmp_path):
 
 
 @pytest.mark.slow
-def test_insecure_is_stated(cluster: TlsCluster, tmp_path: Path) -> None:
+def test_insecure_is_stated(cluster, tmp_path):
     ended = run([*RUN, *cluster.flags, "--insecure"], tmp_path)
     assert ended.returncode == EXIT_OK, ended.stderr
     assert ended.stderr.count("certificates of nodes are not checked") == 1
@@ -93,7 +89,7 @@ def test_insecure_is_stated(cluster: TlsCluster, tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-def test_a_certificate_of_an_unknown_ca_ends_the_program_with_one_sentence(cluster: TlsCluster, tmp_path: Path) -> None:
+def test_a_certificate_of_an_unknown_ca_ends_the_program_with_one_sentence(cluster, tmp_path):
     other = Authority(tmp_path, "other")
     ended = run([*RUN, *cluster.flags], tmp_path, SSL_CERT_FILE=str(other.file))
     assert ended.returncode == EXIT_NO_CLUSTER
@@ -102,7 +98,7 @@ def test_a_certificate_of_an_unknown_ca_ends_the_program_with_one_sentence(clust
     assert "Traceback" not in ended.stderr
 
 
-def test_a_file_of_cas_that_is_not_there_is_wrong_usage(tmp_path: Path) -> None:
+def test_a_file_of_cas_that_is_not_there_is_wrong_usage(tmp_path):
     ended = run([*RUN, "--ca-file", "nowhere.pem"], tmp_path)
     assert ended.returncode == EXIT_USAGE
     (line,) = ended.stderr.strip().splitlines()

@@ -1,32 +1,27 @@
 """The program with workers: its own, and those that join by the command ``worker``."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os
 import re
 import signal
-from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
-from pathlib import Path
 from typing import Any
 
-import psutil
 import pytest
 import zmq
 
 from confman_tui.cli import make_demo
 from confman_tui.load.workers.plan import WorkerError
-from confman_tui.session.events import Event, Phase, PhaseChanged
+from confman_tui.session.events import Phase, PhaseChanged
 from confman_tui.session.series import run_series
 from confman_tui.session.session import Session
 from confman_tui.settings.worker_token import VARIABLE
 from tests.support.confman_server import Server
 from tests.support.kept_files import contents
 from tests.support.odd_servers import free_port
-from tests.support.program import HEADLESS_DEMO, RunHere, StartedProgram
+from tests.support.program import HEADLESS_DEMO, StartedProgram
 from tests.support.program import run as run_program
 from tests.support.session_events import RecordedEvents, settings_for
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -37,19 +32,19 @@ WORKER = "confman_tui.load.workers.local_worker"
 SERVED = ["--headless", "--no-cleanup", "--probe", "0", "--scenario", "write-10u"]
 
 
-def served(server: Server) -> list[str]:
+def served(server):
     """Flags for a run on the small server."""
     return [*SERVED, "--host", server.url, "--nodes", server.url]
 
 
-def place(home: Path, name: str) -> Path:
+def place(home, name):
     """A folder for one more program."""
     folder = home / name
     folder.mkdir()
     return folder
 
 
-def invitation_of(started: StartedProgram) -> tuple[str, dict[str, str]]:
+def invitation_of(started):
     """Where workers join, and the variable that they need, as the program says."""
     started.wait_said("workers join: ")
     match = re.search(rf"({VARIABLE})=([0-9a-f]{{32}}) confman-tui worker --master (\S+)", started.said())
@@ -57,12 +52,12 @@ def invitation_of(started: StartedProgram) -> tuple[str, dict[str, str]]:
     return match[3], {match[1]: match[2]}
 
 
-def workers_of(started: StartedProgram) -> list[psutil.Process]:
+def workers_of(started):
     return [each for each in started.family() if WORKER in " ".join(each.cmdline())]
 
 
 @pytest.mark.slow
-def test_every_acknowledged_write_of_the_workers_is_verified(tmp_path: Path) -> None:
+def test_every_acknowledged_write_of_the_workers_is_verified(tmp_path):
     started = StartedProgram(
         [*HEADLESS_DEMO, "--scenario", "write-10u", "--workers", "2", "--duration", "1s", "--json"], tmp_path
     )
@@ -87,7 +82,7 @@ def test_every_acknowledged_write_of_the_workers_is_verified(tmp_path: Path) -> 
 
 
 @pytest.mark.heavy
-def test_workers_from_elsewhere_join_and_make_the_load_unless_they_are_of_another_version(tmp_path: Path) -> None:
+def test_workers_from_elsewhere_join_and_make_the_load_unless_they_are_of_another_version(tmp_path):
     with Server() as server:
         master = StartedProgram(
             [*served(server), "--expect-workers", "2", "--duration", "2s", "--json"], place(tmp_path, "master")
@@ -128,14 +123,14 @@ def test_workers_from_elsewhere_join_and_make_the_load_unless_they_are_of_anothe
             program.assert_nothing_left()
 
 
-def written(server: Server) -> int:
+def written(server):
     """Keys that users wrote: those of the seeding, a hundred in this tier, excepted."""
     values = server.control(values=True)["values"]
     return sum(re.match(r"bench-small-\d+/key-", name) is not None for name in values) - 100
 
 
 @pytest.mark.slow
-def test_a_worker_that_leaves_in_a_run_makes_it_invalid(tmp_path: Path) -> None:
+def test_a_worker_that_leaves_in_a_run_makes_it_invalid(tmp_path):
     with Server() as server:
         master = StartedProgram(
             [*served(server), "--workers", "1", "--expect-workers", "1", "--duration", "6s", "--json"],
@@ -165,7 +160,7 @@ def test_a_worker_that_leaves_in_a_run_makes_it_invalid(tmp_path: Path) -> None:
 
 
 @contextmanager
-def encryption_less_master() -> Iterator[str]:
+def encryption_less_master():
     """Where something listens as masters of before the token did."""
     context: zmq.Context[Any] = zmq.Context()
     listener: Any = context.socket(zmq.ROUTER)
@@ -177,7 +172,7 @@ def encryption_less_master() -> Iterator[str]:
 
 
 @pytest.mark.heavy
-def test_a_worker_without_a_master_gives_up(tmp_path: Path) -> None:
+def test_a_worker_without_a_master_gives_up(tmp_path):
     done = run_program(
         ["worker", "--master", "127.0.0.1:1", "--wait", "1s"], tmp_path, CONFMAN_BENCH_WORKER_TOKEN=TOKEN
     )
@@ -196,7 +191,7 @@ def test_a_worker_without_a_master_gives_up(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_workers_that_do_not_come_end_the_program_with_a_sentence(tmp_path: Path) -> None:
+def test_workers_that_do_not_come_end_the_program_with_a_sentence(tmp_path):
     with Server() as server:
         done = run_program([*served(server), "--expect-workers", "1", "--wait", "1s"], tmp_path)
     assert done.returncode == 7, done.stderr
@@ -218,7 +213,7 @@ def test_workers_that_do_not_come_end_the_program_with_a_sentence(tmp_path: Path
         (["--master", "here:5"], "--master does not go with confman-tui; it belongs to confman-tui worker"),
     ],
 )
-def test_wrong_use(arguments: list[str], said: str, run_here: RunHere) -> None:
+def test_wrong_use(arguments, said, run_here):
     done = run_here(arguments)
     assert done.returncode == 2
     assert said in done.stderr
@@ -230,7 +225,7 @@ MOMENTS = {"start": "gathering: 2 workers", "run": "write-10u started: 10 users"
 
 @pytest.mark.slow
 @pytest.mark.parametrize("moment", MOMENTS)
-def test_signals_leave_no_worker(moment: str, tmp_path: Path) -> None:
+def test_signals_leave_no_worker(moment, tmp_path):
     with Server() as server:
         programs: dict[signal.Signals, StartedProgram] = {}
         try:
@@ -254,7 +249,7 @@ def test_signals_leave_no_worker(moment: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-def test_no_worker_outlives_a_killed_program(tmp_path: Path) -> None:
+def test_no_worker_outlives_a_killed_program(tmp_path):
     """Its own workers and one from elsewhere, in the middle of a run; as in CI, where the worker may be there first."""
     with Server() as server:
         address = f"127.0.0.1:{free_port()}"
@@ -283,7 +278,7 @@ def test_no_worker_outlives_a_killed_program(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not_join(tmp_path: Path) -> None:
+def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not_join(tmp_path):
     with Server() as server:
         address = f"127.0.0.1:{free_port()}"
         other = {VARIABLE: "0f1e2d3c4b5a69788796a5b4c3d2e1f0"}
@@ -317,7 +312,7 @@ def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not
 
 
 @pytest.mark.heavy
-async def test_the_cluster_is_shown_even_if_the_workers_do_not_join(tmp_path: Path) -> None:
+async def test_the_cluster_is_shown_even_if_the_workers_do_not_join(tmp_path):
     recorded = RecordedEvents()
     with Server() as server:
         settings = settings_for(server.url, tmp_path, ("expect-workers", "1"), ("wait", "300ms"))
@@ -329,7 +324,7 @@ async def test_the_cluster_is_shown_even_if_the_workers_do_not_join(tmp_path: Pa
             # a run waits for them again; a stop ends the wait, and is no error
             session.settings = replace(settings, wait_s=60.0)
 
-            def waits(event: Event) -> bool:
+            def waits(event):
                 return isinstance(event, PhaseChanged) and event.phase is Phase.GATHERING
 
             recorded.when(waits, session.stop)
@@ -345,7 +340,7 @@ async def test_the_cluster_is_shown_even_if_the_workers_do_not_join(tmp_path: Pa
 
 
 @pytest.mark.slow
-def test_a_drill_with_workers_loses_nothing(tmp_path: Path) -> None:
+def test_a_drill_with_workers_loses_nothing(tmp_path):
     flags = ["--demo", "--demo-ports", "auto", "--rounds", "1", "--workers", "2", "--json"]
     started = StartedProgram(["drill", *flags], tmp_path)
     try:

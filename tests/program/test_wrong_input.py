@@ -1,25 +1,20 @@
 """Wrong input gets one clear sentence that names what was wrong and what is allowed; exit code 2 (3: the cluster)."""
 
-from __future__ import annotations
-
 import http.server
 import os
 import pty
 import socket
 import subprocess
 import threading
-from pathlib import Path
-from typing import Any
 
 import pytest
 
-from confman_tui.demo.supervisor import DemoCluster
-from tests.support.program import PROGRAM, RunHere, environment, run
+from tests.support.program import PROGRAM, environment, run
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import DEADLINE_S
 
 
-def sentence_of(stderr: str) -> str:
+def sentence_of(stderr):
     """The one sentence on stderr; fails when there is a traceback or more than a line."""
     lines = [line for line in stderr.splitlines() if line.strip()]
     assert "Traceback" not in stderr
@@ -57,7 +52,7 @@ WRONG = [
 
 
 @pytest.mark.parametrize(("arguments", "named"), WRONG, ids=lambda value: " ".join(value)[:40])
-def test_one_sentence_and_exit_2(arguments: list[str], named: list[str], run_here: RunHere) -> None:
+def test_one_sentence_and_exit_2(arguments, named, run_here):
     ended = run_here([*arguments, *([] if "--headless" in arguments or "drill" in arguments else ["--headless"])])
     sentence = sentence_of(ended.stderr)
     assert ended.returncode == 2, ended.stderr
@@ -68,7 +63,7 @@ def test_one_sentence_and_exit_2(arguments: list[str], named: list[str], run_her
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("arguments", [["--tier", "huge"], ["--headless", "--host", "127.0.0.1:6100"]], ids=" ".join)
-def test_a_program_that_is_started_so_says_no_more(arguments: list[str], tmp_path: Path) -> None:
+def test_a_program_that_is_started_so_says_no_more(arguments, tmp_path):
     """One that the command line refuses, and one that a front end does."""
     ended = run(arguments, tmp_path)
     assert sentence_of(ended.stderr)
@@ -76,12 +71,12 @@ def test_a_program_that_is_started_so_says_no_more(arguments: list[str], tmp_pat
 
 
 @pytest.mark.heavy
-def test_a_settings_file_that_can_not_be_one(tmp_path: Path) -> None:
+def test_a_settings_file_that_can_not_be_one(tmp_path):
     """None of them makes it wait, nor run out of stack."""
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
 
-    def refused(named: str, config_home: Path = tmp_path / "config") -> None:
+    def refused(named, config_home=tmp_path / "config"):
         ended = run(["--print-config"], tmp_path, XDG_CONFIG_HOME=str(config_home))
         assert named in sentence_of(ended.stderr)
         assert "config.toml" in ended.stderr
@@ -98,7 +93,7 @@ def test_a_settings_file_that_can_not_be_one(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-def test_a_folder_of_its_own_that_can_not_be_made(node: DemoCluster, tmp_path: Path) -> None:
+def test_a_folder_of_its_own_that_can_not_be_made(node, tmp_path):
     folder = tmp_path / ("x" * 300)
     ended = run(["--headless", "--nodes", node.urls[0]], tmp_path, XDG_STATE_HOME=str(folder))
     assert ended.returncode == 2, ended.stderr
@@ -112,7 +107,7 @@ def test_a_folder_of_its_own_that_can_not_be_made(node: DemoCluster, tmp_path: P
     [({"TERM": "dumb"}, "TERM is dumb: use --headless"), ({"rows": 0, "columns": 0}, "has 0 columns and 0 rows")],
     ids=["dumb", "without a size"],
 )
-def test_a_terminal_that_can_not_show_a_screen(given: dict[str, Any], named: str, tmp_path: Path) -> None:
+def test_a_terminal_that_can_not_show_a_screen(given, named, tmp_path):
     screen = TerminalProgram(["--demo", "--demo-ports", "auto"], tmp_path, **given)
     try:
         assert screen.wait_end() == 2
@@ -123,14 +118,14 @@ def test_a_terminal_that_can_not_show_a_screen(given: dict[str, Any], named: str
 
 
 @pytest.mark.heavy
-def test_a_name_that_does_not_resolve(tmp_path: Path) -> None:
+def test_a_name_that_does_not_resolve(tmp_path):
     ended = run(["--headless", "--nodes", "http://no-such-host.invalid:6100"], tmp_path)
     assert "no-such-host.invalid" in sentence_of(ended.stderr)
     assert ended.returncode == 2
 
 
 @pytest.mark.heavy
-def test_an_output_folder_that_is_a_file(tmp_path: Path) -> None:
+def test_an_output_folder_that_is_a_file(tmp_path):
     (tmp_path / "taken").write_text("mine")
     ended = run(["--headless", "--output-dir", "taken"], tmp_path)
     assert "taken" in sentence_of(ended.stderr)
@@ -139,20 +134,20 @@ def test_an_output_folder_that_is_a_file(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-def test_an_output_folder_that_is_read_only(tmp_path: Path) -> None:
+def test_an_output_folder_that_is_read_only(tmp_path):
     """/proc takes no files, not even root's."""
     ended = run(["--headless", "--output-dir", "/proc/confman"], tmp_path)
     assert "/proc/confman" in sentence_of(ended.stderr)
     assert ended.returncode == 2
 
 
-def test_no_terminal_says_use_headless(tmp_path: Path) -> None:
+def test_no_terminal_says_use_headless(tmp_path):
     ended = run([], tmp_path)
     assert "--headless" in sentence_of(ended.stderr)
     assert ended.returncode == 2
 
 
-def test_a_terminal_in_but_a_pipe_out(tmp_path: Path) -> None:
+def test_a_terminal_in_but_a_pipe_out(tmp_path):
     main, terminal = pty.openpty()
     try:
         ended = subprocess.run(
@@ -173,7 +168,7 @@ def test_a_terminal_in_but_a_pipe_out(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-def test_no_cluster_is_exit_3_and_lists_the_tried_addresses(tmp_path: Path) -> None:
+def test_no_cluster_is_exit_3_and_lists_the_tried_addresses(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
     ended = run(["--headless", "--nodes", f"http://127.0.0.1:{port}", "--wait", "1"], tmp_path)
@@ -185,7 +180,7 @@ def test_no_cluster_is_exit_3_and_lists_the_tried_addresses(tmp_path: Path) -> N
 
 
 @pytest.mark.heavy
-def test_a_port_that_the_demo_needs_is_taken(tmp_path: Path) -> None:
+def test_a_port_that_the_demo_needs_is_taken(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
         ended = run(["--demo", "--headless", "--demo-nodes", "1", "--demo-ports", str(port)], tmp_path)
@@ -199,7 +194,7 @@ class _OtherServer(http.server.BaseHTTPRequestHandler):
 
     asked = 0
 
-    def do_GET(self) -> None:
+    def do_GET(self):
         type(self).asked += 1
         if self.asked == 1:
             # as on a busy machine, where the first answer comes too late: what the node is shows later
@@ -211,12 +206,12 @@ class _OtherServer(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
-    def log_message(self, format: str, *args: object) -> None:
+    def log_message(self, format, *args):
         pass
 
 
 @pytest.mark.heavy
-def test_a_node_that_is_no_confman(tmp_path: Path) -> None:
+def test_a_node_that_is_no_confman(tmp_path):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), _OtherServer) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         address = f"http://127.0.0.1:{server.server_address[1]}"
@@ -241,7 +236,7 @@ def test_a_node_that_is_no_confman(tmp_path: Path) -> None:
     ],
     ids=["action", "shared", "no key"],
 )
-def test_print_config_checks_the_keys_as_the_screen_does(table: str, named: list[str], tmp_path: Path) -> None:
+def test_print_config_checks_the_keys_as_the_screen_does(table, named, tmp_path):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
     file.write_text(f"[keys]\n{table}\n", encoding="utf-8")

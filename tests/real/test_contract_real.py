@@ -1,14 +1,12 @@
 """A real Confman still answers as it did when it was recorded: what the demo cluster is held to is not out of date."""
 
-from __future__ import annotations
-
 import pytest
 
 from confman_tui.cluster.metrics.exposition import parse
 from confman_tui.systems import CONFMAN
 from confman_tui.systems import confman_metrics as names
 from tests.support.demo_client import ask
-from tests.support.real_cluster import NODES, RealCluster
+from tests.support.real_cluster import NODES
 from tests.support.recorded import load, replayed
 from tests.support.waiting import wait_for
 
@@ -22,7 +20,7 @@ TOLERATED = {
 """Differences that the comparison finds although the recording has them too, with the reason."""
 
 
-def test_every_recorded_case_on_leader_and_follower(cluster: RealCluster) -> None:
+def test_every_recorded_case_on_leader_and_follower(cluster):
     leader = cluster.wait_agreed()
     follower = next(url for url in NODES if url != leader)
     recording = load("answers.json")
@@ -37,7 +35,7 @@ def test_every_recorded_case_on_leader_and_follower(cluster: RealCluster) -> Non
     assert sorted(wrong) == sorted(TOLERATED)
 
 
-def test_the_nodes_report_the_metrics_that_are_read(cluster: RealCluster) -> None:
+def test_the_nodes_report_the_metrics_that_are_read(cluster):
     leader = cluster.wait_agreed()
     answer = ask(leader, "GET", names.PATH, headers={})
     assert answer.headers["content-type"] == names.CONTENT_TYPE
@@ -45,7 +43,7 @@ def test_the_nodes_report_the_metrics_that_are_read(cluster: RealCluster) -> Non
     assert before.to_leader >= 1
     assert ask(leader, "PUT", "/api/v1/namespaces/rec-metrics/config/k", {"value": "v"}).status == 200
 
-    def moved() -> bool:
+    def moved():
         now = parse(ask(leader, "GET", names.PATH, headers={}).body.encode(), CONFMAN.metrics.series)
         did = now.since(before, 0.0, 1.0)
         return bool(did.heartbeats.count and did.appends.count and did.flushes.count)

@@ -1,15 +1,12 @@
 """The five scenarios, and elections that somebody else causes, measured by the program on a real cluster."""
 
-from __future__ import annotations
-
 import json
-from pathlib import Path
 from typing import Any
 
 import pytest
 
 from tests.support.program import SUITE, StartedProgram
-from tests.support.real_cluster import AGREE_S, NODES, RealCluster
+from tests.support.real_cluster import AGREE_S, NODES
 from tests.support.running_timeline import seconds_of
 from tests.support.waiting import wait_for
 
@@ -18,7 +15,7 @@ pytestmark = [pytest.mark.real, pytest.mark.timeout(240)]
 ON_CLUSTER = ["--nodes", ",".join(NODES)]
 
 
-def document_of(started: StartedProgram, deadline_s: float, code: int = 0) -> dict[str, Any]:
+def document_of(started, deadline_s, code=0):
     """What it printed as JSON, once it ended with that exit code."""
     try:
         assert started.wait_end(deadline_s) == code, started.said()
@@ -29,7 +26,7 @@ def document_of(started: StartedProgram, deadline_s: float, code: int = 0) -> di
     return document
 
 
-def test_the_five_scenarios_fail_and_lose_nothing(cluster: RealCluster, tmp_path: Path) -> None:
+def test_the_five_scenarios_fail_and_lose_nothing(cluster, tmp_path):
     started = StartedProgram(["--headless", "--json", "--duration", "5s", *ON_CLUSTER], tmp_path)
     document = document_of(started, 150.0)
     rows = document["scenarios"]
@@ -46,7 +43,7 @@ def test_the_five_scenarios_fail_and_lose_nothing(cluster: RealCluster, tmp_path
             assert (judged["lost"], judged["phantom"], judged["stale"]) == (0, 0, 0)
 
 
-def test_a_drill_by_pause_is_judged_and_loses_nothing(cluster: RealCluster, tmp_path: Path) -> None:
+def test_a_drill_by_pause_is_judged_and_loses_nothing(cluster, tmp_path):
     """The drill pauses a process that it did not start, and resumes it."""
     before = cluster.wait_agreed()
     arguments = ["drill", "--json", "--rounds", "1", "--fault", "pause", "--allow-faults", "--wait", "60s"]
@@ -62,7 +59,7 @@ def test_a_drill_by_pause_is_judged_and_loses_nothing(cluster: RealCluster, tmp_
     assert (document["verification"]["lost"], document["verification"]["phantom"]) == (0, 0)
 
 
-def test_a_kill_from_outside_is_measured_in_the_run_that_it_hits(young_cluster: RealCluster, tmp_path: Path) -> None:
+def test_a_kill_from_outside_is_measured_in_the_run_that_it_hits(young_cluster, tmp_path):
     before = young_cluster.wait_agreed()
     # one writer: the killed node must not have made a snapshot yet (see the fixture)
     arguments = ["--headless", "--json", "--scenario", "write-1u", "--duration", "15s", "--wait", "60s"]

@@ -1,13 +1,8 @@
 """An election of a real cluster on the screen: the real app over the real session, driven by Textual's pilot."""
 
-from __future__ import annotations
-
 import asyncio
-from collections.abc import Callable
-from pathlib import Path
 
 import pytest
-from textual.widget import Widget
 
 from confman_tui.cli import make_demo
 from confman_tui.load.locust_setup import prepare
@@ -17,14 +12,14 @@ from confman_tui.settings import resolve
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.widgets.cards import NodeCard
-from tests.support.real_cluster import AGREE_S, NODES, RealCluster
+from tests.support.real_cluster import AGREE_S, NODES
 from tests.support.running_timeline import seconds_of
 from tests.support.waiting import until
 
 pytestmark = [pytest.mark.real, pytest.mark.timeout(300)]
 
 
-def text_of(app: ConfmanApp, widget: Widget) -> str:
+def text_of(app, widget):
     """What the screen shows where that widget is."""
     strips = app.screen._compositor.render_strips()
     lines = ["".join(segment.text for segment in strip) for strip in strips]
@@ -32,14 +27,12 @@ def text_of(app: ConfmanApp, widget: Widget) -> str:
     return "\n".join(line[box.x : box.right] for line in lines[box.y : box.bottom])
 
 
-def leaders_shown(app: ConfmanApp) -> set[str]:
+def leaders_shown(app):
     """The nodes whose cards say that they lead."""
     return {card.node for card in app.dashboard.cards.query(NodeCard) if "LEADER" in text_of(app, card)}
 
 
-async def test_an_election_is_seen_on_cards_and_timeline(
-    young_cluster: RealCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_an_election_is_seen_on_cards_and_timeline(young_cluster, tmp_path, monkeypatch):
     for kind in ("CONFIG_HOME", "STATE_HOME", "CACHE_HOME", "RUNTIME_DIR"):
         monkeypatch.setenv(f"XDG_{kind}", str(tmp_path / kind.lower()))
     before = young_cluster.wait_agreed()
@@ -49,7 +42,7 @@ async def test_an_election_is_seen_on_cards_and_timeline(
     session = SessionThread(settings, make_demo)
     app = ConfmanApp(session, UiOptions(tmp_path / "results"))
 
-    async def seen(condition: Callable[[], bool], what: str) -> None:
+    async def seen(condition, what):
         await until(condition, what, AGREE_S)
 
     try:

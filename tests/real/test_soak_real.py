@@ -8,16 +8,13 @@ write) ends at each start with "State machine is not restored" and never comes b
 judged: that of the nodes is printed, but how .NET keeps its heap is not this program's business.
 """
 
-from __future__ import annotations
-
 import os
-from pathlib import Path
 
 import pytest
 
 from confman_tui.cluster.faults.control import FaultRefusedError
 from confman_tui.cluster.faults.local_process import find_listener
-from tests.support.real_cluster import VARIABLE, RealCluster
+from tests.support.real_cluster import VARIABLE
 from tests.support.soak import SECONDS, soak
 
 RATE = 50
@@ -28,10 +25,10 @@ RATE = 50
 @pytest.mark.real
 @pytest.mark.skipif(not os.environ.get(VARIABLE), reason=f"{VARIABLE} names no cluster, and -m slow asks for none")
 @pytest.mark.timeout(4 * SECONDS + 600)
-def test_half_an_hour_of_pauses(cluster: RealCluster, tmp_path: Path) -> None:
+def test_half_an_hour_of_pauses(cluster, tmp_path):
     known: dict[str, int] = {}
 
-    def node_pids() -> dict[str, int]:
+    def node_pids():
         for url in cluster.urls:
             if f"node {url}" not in known:
                 try:

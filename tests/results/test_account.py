@@ -1,7 +1,5 @@
 """What happened in a run, by its recorded events: each outage with its own cause, and all in order."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -16,7 +14,7 @@ KILL = Fault(FaultKind.KILL, NODES[0], START + 5, "you")
 PAUSE = Fault(FaultKind.PAUSE, NODES[1], START + 9, "schedule")
 
 
-def outages(*events: object, until: float = 15.0) -> list[tuple[float, str]]:
+def outages(*events, until=15.0):
     """(seconds from the start, words) of each outage that follows from these events."""
     account = Account()
     for event in events:
@@ -24,12 +22,12 @@ def outages(*events: object, until: float = 15.0) -> list[tuple[float, str]]:
     return [(round(one.start - START, 2), outage_words(one)) for one in account.outages(START, START + until)]
 
 
-def window(start: float, end: float) -> WindowClosed:
+def window(start, end):
     """No write between these seconds."""
     return WindowClosed(WriteWindow(START + start, START + end, 0.02))
 
 
-def test_each_outage_has_its_own_cause() -> None:
+def test_each_outage_has_its_own_cause():
     spurious = election(origin=START + 12, fault=None, cause=ElectionCause.SPURIOUS, evidence="it answered")
     found = outages(
         *(FaultCaused(KILL), window(5, 6.5), ElectionMeasured(election(fault=KILL))),
@@ -44,14 +42,14 @@ def test_each_outage_has_its_own_cause() -> None:
 
 
 @pytest.mark.parametrize("closed", [False, True], ids=["it lasts", "it ends after the run"])
-def test_one_that_lasts_at_the_end_counts_once(closed: bool) -> None:
+def test_one_that_lasts_at_the_end_counts_once(closed):
     still = WritesAcknowledged((), START + 14.9, WriteWindow(START + 10, None, 0.01))
     found = outages(window(2, 3), still, *([window(10, 16)] if closed else []), window(20, 21))
     words = "6.00 ± 0.02 s" if closed else "5.00 ± 0.01 s, until the end of the run"
     assert found == [(2.0, "no write for 1.00 ± 0.02 s"), (10.0, f"no write for {words}")]
 
 
-def test_the_account_is_in_order_and_names_nodes_as_asked() -> None:
+def test_the_account_is_in_order_and_names_nodes_as_asked():
     faults = (
         RunFault(FaultKind.KILL, NODES[0], 5.0, "drill"),
         RunFault(FaultKind.MUTE, "", 1.0, "schedule", not_done="no node leads"),

@@ -1,12 +1,9 @@
 """A folder of results, our own and stock Locust's, read and printed."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
@@ -18,7 +15,7 @@ from confman_tui.results.files.summary import save_result
 from tests.support import result_samples
 
 
-def test_a_folder_is_read_in_the_catalogues_order(tmp_path: Path) -> None:
+def test_a_folder_is_read_in_the_catalogues_order(tmp_path):
     for tier, name in (("large", "write-1u"), ("small", "zzz-own"), ("small", "mixed-10u"), ("small", "read-1u")):
         save_result(result_samples.result(name, tier), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     loaded = load(tmp_path)
@@ -35,7 +32,7 @@ def test_a_folder_is_read_in_the_catalogues_order(tmp_path: Path) -> None:
     assert [scenario["tier"] for scenario in document["scenarios"]] == ["small", "small", "small", "large"]
 
 
-def test_a_broken_file_costs_its_own_row_only(tmp_path: Path) -> None:
+def test_a_broken_file_costs_its_own_row_only(tmp_path):
     save_result(result_samples.result(), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     broken = tmp_path / "small-read-1u_summary.json"
     broken.write_text('{"name": "read-1u"')
@@ -45,7 +42,7 @@ def test_a_broken_file_costs_its_own_row_only(tmp_path: Path) -> None:
     assert json.loads(results_only(tmp_path, as_json=True))["problems"] == [f"{broken} is broken, so it is left out"]
 
 
-def test_writes_that_were_not_judged_do_not_pass_when_they_are_shown_again(tmp_path: Path) -> None:
+def test_writes_that_were_not_judged_do_not_pass_when_they_are_shown_again(tmp_path):
     verification = Verification(
         acknowledged=12_339, checked=80, unread=12_259, note="stopped after 80 of 12,339 writes"
     )
@@ -62,14 +59,14 @@ def test_writes_that_were_not_judged_do_not_pass_when_they_are_shown_again(tmp_p
 
 
 @pytest.mark.parametrize("content", ["", "[]", "{}", "null", '{"name": 1}', "[" * 100_000, '"\\ud800"', "\x00", "NaN"])
-def test_nothing_but_broken_files(tmp_path: Path, content: str) -> None:
+def test_nothing_but_broken_files(tmp_path, content):
     (tmp_path / "small-read-1u_summary.json").write_text(content)
     with pytest.raises(UsageError, match=r"small-read-1u_summary.json") as caught:
         results_only(tmp_path)
     assert caught.value.exit_code == 2
 
 
-def test_folders_without_results(tmp_path: Path) -> None:
+def test_folders_without_results(tmp_path):
     with pytest.raises(ResultsError, match=f"{tmp_path} holds no results"):
         results_only(tmp_path)
     with pytest.raises(ResultsError, match="there is no folder"):
@@ -100,7 +97,7 @@ with open(sys.argv[1], "w", newline="") as stream:
 """
 
 
-def test_a_folder_of_the_original_suite(tmp_path: Path) -> None:
+def test_a_folder_of_the_original_suite(tmp_path):
     """What stock Locust's own writer wrote."""
     stats = tmp_path / "small-mixed-10u_stats.csv"
     environ = {**os.environ, "LOCUST_SKIP_MONKEY_PATCH": "1"}
@@ -125,13 +122,13 @@ def test_a_folder_of_the_original_suite(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     "content", ["", "Type,Name\n", "a,b\n1,2\n", "\x00", "Type,Name,Request Count\n,Aggregated,x\n"]
 )
-def test_half_a_csv_of_locust(tmp_path: Path, content: str) -> None:
+def test_half_a_csv_of_locust(tmp_path, content):
     (tmp_path / "small-read-1u_stats.csv").write_text(content)
     with pytest.raises(ResultsError, match=r"small-read-1u_stats.csv has no (heading|column)"):
         results_only(tmp_path)
 
 
-def test_a_scenario_of_stock_locust_that_only_failed_has_no_times(tmp_path: Path) -> None:
+def test_a_scenario_of_stock_locust_that_only_failed_has_no_times(tmp_path):
     heading = "Type,Name,Request Count,Failure Count,Max Response Time,Requests/s,50%,90%,95%,99%,99.9%,99.99%\n"
     figures = "7,7,196.4,1.4,34,100,100,190,200,200\n"
     stats = tmp_path / "small-write-1u_stats.csv"

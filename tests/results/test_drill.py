@@ -1,11 +1,8 @@
 """A drill's rounds as a table, a document and files."""
 
-from __future__ import annotations
-
 import csv
 import json
 from dataclasses import replace
-from pathlib import Path
 
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -20,7 +17,7 @@ from confman_tui.results.tables.drill_table import drill_table
 from tests.support import result_samples
 
 
-def _drill() -> DrillEnded:
+def _drill():
     election = result_samples.election()
     rounds = (
         DrillRound(1, 3, election.fault, True, "", election, return_s=0.25),
@@ -38,7 +35,7 @@ def _drill() -> DrillEnded:
     return DrillEnded(rounds, Verification(acknowledged=10, checked=10), "2 of 3 rounds judged, no write lost.")
 
 
-def test_the_drills_document_has_the_names_that_were_agreed() -> None:
+def test_the_drills_document_has_the_names_that_were_agreed():
     document = drill_document(_drill())
     assert set(document) >= {"rounds", "verification"}
     first, second, third = document["rounds"]
@@ -71,7 +68,7 @@ def test_the_drills_document_has_the_names_that_were_agreed() -> None:
     assert json.loads(json.dumps(document, allow_nan=False)) == document
 
 
-def test_the_cost_of_a_return_is_in_the_table_and_in_the_files(tmp_path: Path) -> None:
+def test_the_cost_of_a_return_is_in_the_table_and_in_the_files(tmp_path):
     drill = _drill()
     steps = result_samples.node_return(caught_up_s=None, dip_s=0.0, dip_share=None, writes_failed=0, election_s=None)
     rounds = (replace(drill.rounds[0], back=result_samples.node_return()), replace(drill.rounds[1], back=steps))
@@ -97,7 +94,7 @@ def test_the_cost_of_a_return_is_in_the_table_and_in_the_files(tmp_path: Path) -
     assert [one.back for one in read_drill(document).rounds] == [None] * 3, "as early versions wrote it"
 
 
-def test_an_unjudged_round_never_counts() -> None:
+def test_an_unjudged_round_never_counts():
     election = result_samples.election(without_writes_s=0.01)
     ended = DrillEnded((DrillRound(1, 1, election.fault, False, "no steady state", election),), None, "Nothing judged.")
     assert drill_document(ended)["spread"]["without_writes_s"]["min"] is None
@@ -106,7 +103,7 @@ def test_an_unjudged_round_never_counts() -> None:
     assert "no round was run" in drill_table(DrillEnded((), None, "Stopped."))
 
 
-def test_the_drills_table() -> None:
+def test_the_drills_table():
     assert drill_table(_drill()).splitlines() == [
         "round       fault  node            detect  elect  agree  write  90 %  no writes  return  terms",
         "1           kill   127.0.0.1:6100    0.12   1.43   1.50   1.60  2.50       1.62    0.25    6→7",
@@ -127,7 +124,7 @@ def test_the_drills_table() -> None:
     ]
 
 
-def test_twenty_rounds_have_a_95th_percentile_of_their_own() -> None:
+def test_twenty_rounds_have_a_95th_percentile_of_their_own():
     elections = [result_samples.election(without_writes_s=1.0 + number) for number in range(20)]
     rounds = tuple(DrillRound(i + 1, 20, one.fault, True, "", one) for i, one in enumerate(elections))
     table = drill_table(DrillEnded(rounds, None, "Done."))
@@ -137,14 +134,14 @@ def test_twenty_rounds_have_a_95th_percentile_of_their_own() -> None:
     assert drill_document(DrillEnded(rounds, None, "Done."))["spread"]["without_writes_s"]["p95_is_max"] is False
 
 
-def test_a_round_in_which_the_leader_stalled_names_one_term() -> None:
+def test_a_round_in_which_the_leader_stalled_names_one_term():
     stall = result_samples.election(new_leader=result_samples.NODES[0], term_before=1, term_after=1)
     table = drill_table(DrillEnded((DrillRound(1, 1, stall.fault, True, "", stall),), None, "Done."))
     assert table.splitlines()[1].endswith("  1"), "and not 1→1, as if there had been an election"
 
 
 @given(st.floats(0, 9), st.floats(0, 3))
-def test_moments_of_a_round_have_one_origin(first_write_s: float, longer: float) -> None:
+def test_moments_of_a_round_have_one_origin(first_write_s, longer):
     """The outage may have begun before the fault; throughput was back when it was written again, not before."""
     election = result_samples.election(
         first_write_s=first_write_s, recover90_s=first_write_s + longer, without_writes_s=first_write_s + 0.1
@@ -154,7 +151,7 @@ def test_moments_of_a_round_have_one_origin(first_write_s: float, longer: float)
     assert float(write) <= float(back)
 
 
-def test_a_wide_row_of_the_drill_is_shown_whole() -> None:
+def test_a_wide_row_of_the_drill_is_shown_whole():
     fault = Fault(FaultKind.ISOLATE, "http://127.0.0.1:21234", 1.0, "drill")
     election = result_samples.election(fault=fault, term_before=98, term_after=99)
     table = drill_table(DrillEnded((DrillRound(50, 50, fault, False, "too few", election),), None, "Nothing."))
@@ -162,7 +159,7 @@ def test_a_wide_row_of_the_drill_is_shown_whole() -> None:
     assert all(len(line) <= 100 for line in table.splitlines())
 
 
-def test_the_drills_files(tmp_path: Path) -> None:
+def test_the_drills_files(tmp_path):
     rounds, document = save_drill(_drill(), tmp_path, "small", result_samples.CLUSTER)
     assert (rounds.name, document.name) == ("small-drill_rounds.csv", "small-drill.json")
     assert len(rounds.read_text().splitlines()) == 4
@@ -171,7 +168,7 @@ def test_the_drills_files(tmp_path: Path) -> None:
 
 @settings(deadline=None)
 @given(st.lists(st.floats(0, 100), min_size=1, max_size=60))
-def test_the_spread_is_of_the_values_seen(values: list[float]) -> None:
+def test_the_spread_is_of_the_values_seen(values):
     found = distribution(values)
     assert found["min"] == min(values)
     assert found["max"] == max(values)

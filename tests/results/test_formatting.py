@@ -1,14 +1,10 @@
 """Numbers and times as files and tables show them."""
 
-from __future__ import annotations
-
 import csv
 import math
 import time
-from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
@@ -35,7 +31,7 @@ from tests.support import result_samples
         (1_630_123, "1,630"),
     ],
 )
-def test_milliseconds(us: int | None, shown: str) -> None:
+def test_milliseconds(us, shown):
     assert formatting.milliseconds(us) == shown
 
 
@@ -43,13 +39,13 @@ def test_milliseconds(us: int | None, shown: str) -> None:
     ("part", "whole", "shown"),
     [(0, 10, "0 %"), (0, 0, "0 %"), (10, 10, "100 %"), (1, 10**7, "0.01 %"), (12, 1320, "0.91 %"), (1, 3, "33.3 %")],
 )
-def test_per_cent(part: int, whole: int, shown: str) -> None:
+def test_per_cent(part, whole, shown):
     assert formatting.per_cent(part, whole) == shown
 
 
 @settings(deadline=None)
 @given(st.integers(1, 10**9), st.integers(1, 10**9))
-def test_a_share_never_says_none_or_all_when_it_is_not(part: int, more: int) -> None:
+def test_a_share_never_says_none_or_all_when_it_is_not(part, more):
     shown = formatting.per_cent(part, part + more)
     assert shown not in ("0 %", "100 %")
     assert 0 < float(shown.removesuffix(" %")) < 100
@@ -57,12 +53,12 @@ def test_a_share_never_says_none_or_all_when_it_is_not(part: int, more: int) -> 
 
 @settings(deadline=None)
 @given(st.floats(86_400 * 366, 30_000_000_000))
-def test_times_come_back_to_the_microsecond(at: float) -> None:
+def test_times_come_back_to_the_microsecond(at):
     assert formatting.from_iso(formatting.iso(at, "microseconds")) == pytest.approx(at, abs=2e-6)
 
 
 @contextmanager
-def zone(name: str) -> Iterator[None]:
+def zone(name):
     with pytest.MonkeyPatch.context() as patched:
         patched.setenv("TZ", name)
         time.tzset()
@@ -70,12 +66,12 @@ def zone(name: str) -> Iterator[None]:
     time.tzset()
 
 
-def test_times_have_their_zone() -> None:
+def test_times_have_their_zone():
     with zone("Asia/Kolkata"):
         assert formatting.iso(0.25) == "1970-01-01T05:30:00.250+05:30"
 
 
-def test_a_column_keeps_its_offset_when_the_clocks_change(tmp_path: Path) -> None:
+def test_a_column_keeps_its_offset_when_the_clocks_change(tmp_path):
     """Summer time ended at 2026-10-25T01:00Z."""
     change = formatting.from_iso("2026-10-25T01:00:00+00:00")
     moments = (change - 1, change + 1)
@@ -102,19 +98,19 @@ def test_a_column_keeps_its_offset_when_the_clocks_change(tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize("text", ["2026-11-23T12:00:00", "now", "", "0001-01-01T00:00:00+00:00"])
-def test_other_times_are_refused(text: str) -> None:
+def test_other_times_are_refused(text):
     with pytest.raises(ValueError):
         formatting.from_iso(text)
 
 
-def test_hostile_text_becomes_one_harmless_line() -> None:
+def test_hostile_text_becomes_one_harmless_line():
     shown = formatting.one_line("[red]a\x1b[2Jb\nc\u202e" + "x" * 10_000)
     assert shown.startswith("[red]a?[2Jb?c?")
     assert shown.isprintable()
     assert len(shown) == 200
 
 
-def test_infinite_and_undefined_values_are_not_written() -> None:
+def test_infinite_and_undefined_values_are_not_written():
     assert formatting.rounded(math.nan) is None
     assert formatting.rounded(math.inf) is None
     assert formatting.sensible(math.inf) == "-"
@@ -122,5 +118,5 @@ def test_infinite_and_undefined_values_are_not_written() -> None:
 
 @settings(deadline=None)
 @given(st.text())
-def test_wrapped_lines_fit(text: str) -> None:
+def test_wrapped_lines_fit(text):
     assert all(len(line) <= 100 for line in formatting.wrapped(text).splitlines())

@@ -1,11 +1,8 @@
 """Where reads went and how each node did: as JSON and back, in the table, in a series' CSV, in the comparison."""
 
-from __future__ import annotations
-
 import csv
 import json
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -20,7 +17,7 @@ from confman_tui.settings.scenarios import Reads
 from tests.support import result_samples
 
 
-def test_each_node_has_its_figures_and_they_add_up() -> None:
+def test_each_node_has_its_figures_and_they_add_up():
     document = scenario_document(
         result_samples.result("mixed-10u", outcome=result_samples.read_by_node(), reads=Reads.FOLLOWERS)
     )
@@ -43,7 +40,7 @@ def test_each_node_has_its_figures_and_they_add_up() -> None:
     assert {held["node"]: held["requests"] for held in document["by_node"]} == document["per_node"]
 
 
-def test_saved_results_are_read_back(tmp_path: Path) -> None:
+def test_saved_results_are_read_back(tmp_path):
     for name, reads in (("read-10u", Reads.ENTRY), ("write-10u", None)):
         saved = save_result(
             result_samples.result(name, outcome=result_samples.read_by_node(), reads=reads),
@@ -55,7 +52,7 @@ def test_saved_results_are_read_back(tmp_path: Path) -> None:
         assert back.reads is reads
 
 
-def test_a_summary_of_an_earlier_version_has_none(tmp_path: Path) -> None:
+def test_a_summary_of_an_earlier_version_has_none(tmp_path):
     save_result(result_samples.result(reads=Reads.ALL), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     path = tmp_path / "small-write-10u_summary.json"
     document = json.loads(path.read_text())
@@ -75,7 +72,7 @@ def test_a_summary_of_an_earlier_version_has_none(tmp_path: Path) -> None:
         ("by_node", [{"node": "a", "reads": 1, "reads_failed": 2, "writes": 0, "writes_failed": 0}]),
     ],
 )
-def test_a_summary_with_other_things_there_is_refused(tmp_path: Path, name: str, value: object) -> None:
+def test_a_summary_with_other_things_there_is_refused(tmp_path, name, value):
     save_result(result_samples.result(), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     path = tmp_path / "small-write-10u_summary.json"
     path.write_text(json.dumps({**json.loads(path.read_text()), name: value}))
@@ -83,8 +80,8 @@ def test_a_summary_with_other_things_there_is_refused(tmp_path: Path, name: str,
         read_summary(path)
 
 
-def test_the_table_names_the_nodes_where_it_matters() -> None:
-    def note(reads: Reads | None, users: int) -> list[str]:
+def test_the_table_names_the_nodes_where_it_matters():
+    def note(reads, users):
         return nodes_notes(result_samples.result("r", outcome=result_samples.read_by_node(), reads=reads, users=users))
 
     shares = "127.0.0.1:6100 75.0 %, 127.0.0.1:6300 25.0 %"
@@ -100,7 +97,7 @@ def test_the_table_names_the_nodes_where_it_matters() -> None:
     ]
 
 
-def test_a_series_rows_say_where_reads_went(tmp_path: Path) -> None:
+def test_a_series_rows_say_where_reads_went(tmp_path):
     series = result_samples.user_series({1: 100, 10: 800})
     points = tuple(
         replace(point, results=tuple(replace(result, reads=Reads.LEADER) for result in point.results))
@@ -112,7 +109,7 @@ def test_a_series_rows_say_where_reads_went(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("reads", "compared"), [(Reads.ALL, True), (Reads.ENTRY, False)])
-def test_runs_that_read_from_elsewhere_are_not_compared(tmp_path: Path, reads: Reads, compared: bool) -> None:
+def test_runs_that_read_from_elsewhere_are_not_compared(tmp_path, reads, compared):
     chosen = result_samples.settings_for(tmp_path)
     kept = replace(result_samples.run(100.0), reads=Reads.ALL)
     save_result(kept, chosen, result_samples.CLUSTER)
@@ -120,7 +117,7 @@ def test_runs_that_read_from_elsewhere_are_not_compared(tmp_path: Path, reads: R
     assert (present.comparison is not None) == compared
 
 
-def test_runs_whose_requests_could_take_longer_are_not_compared(tmp_path: Path) -> None:
+def test_runs_whose_requests_could_take_longer_are_not_compared(tmp_path):
     chosen = result_samples.settings_for(tmp_path)
     kept = result_samples.run(100.0)
     save_result(kept, chosen, result_samples.CLUSTER)

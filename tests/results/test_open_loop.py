@@ -1,11 +1,7 @@
 """An open loop's figures in JSON, table and back; the cost of redirects."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
-from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -13,14 +9,14 @@ from confman_tui.load.run_model import Uncorrected
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
-from confman_tui.results.model import RateChange, ScenarioResult
+from confman_tui.results.model import RateChange
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 
 ACTUAL = Uncorrected(1_010, 1_500, 2_140, 5_160, 13_000, 23_000, 27_800, "SElTVB==")
 
 
-def open_loop(**changes: Any) -> ScenarioResult:
+def open_loop(**changes):
     """A run at 200/s, raised once, in which 45 requests never began."""
     outcome = result_samples.outcome(
         uncorrected=ACTUAL,
@@ -34,7 +30,7 @@ def open_loop(**changes: Any) -> ScenarioResult:
     return replace(base, **changes)
 
 
-def test_json_holds_the_corrected_figures_and_the_others_apart() -> None:
+def test_json_holds_the_corrected_figures_and_the_others_apart():
     document = scenario_document(open_loop())
     assert (document["p50_us"], document["p99_us"], document["max_us"]) == (34_120, 110_400, 1_630_123)
     assert document["uncorrected"] == {
@@ -51,14 +47,14 @@ def test_json_holds_the_corrected_figures_and_the_others_apart() -> None:
     assert (document["redirected"], document["redirect_p50_us"], document["redirect_max_us"]) == (1_268, 452, 95_300)
 
 
-def test_a_closed_loop_has_no_such_fields() -> None:
+def test_a_closed_loop_has_no_such_fields():
     document = scenario_document(result_samples.result())
     names = ("rate", "uncorrected", "not_started", "schedule_lag_s")
     assert [document[name] for name in names] == [None] * 4
     assert document["rate_changes"] == []
 
 
-def test_a_run_without_any_success_is_still_an_open_loop() -> None:
+def test_a_run_without_any_success_is_still_an_open_loop():
     nothing = Uncorrected(None, None, None, None, None, None, None, "")
     result = open_loop(outcome=result_samples.outcome(uncorrected=nothing, p50_us=None))
     document = scenario_document(result)
@@ -67,13 +63,13 @@ def test_a_run_without_any_success_is_still_an_open_loop() -> None:
 
 
 @pytest.mark.parametrize("result", [open_loop(), result_samples.result(), open_loop(rate_changes=())])
-def test_it_is_read_back(result: ScenarioResult, tmp_path: Path) -> None:
+def test_it_is_read_back(result, tmp_path):
     saved = save_result(result, result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     path = tmp_path / "small-write-10u_summary.json"
     assert read_summary(path)[0] == replace(saved, outcome=replace(saved.outcome, files=()))
 
 
-def test_summaries_from_before_there_were_rates_are_read(tmp_path: Path) -> None:
+def test_summaries_from_before_there_were_rates_are_read(tmp_path):
     save_result(result_samples.result(), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     path = tmp_path / "small-write-10u_summary.json"
     document = json.loads(path.read_text())
@@ -90,7 +86,7 @@ def test_summaries_from_before_there_were_rates_are_read(tmp_path: Path) -> None
         read_summary(path)
 
 
-def test_the_table_shows_both_and_what_never_began() -> None:
+def test_the_table_shows_both_and_what_never_began():
     lines = results_table(
         [open_loop(), result_samples.result("read-10u", outcome=result_samples.outcome(redirected=0))]
     ).splitlines()
@@ -112,7 +108,7 @@ def test_the_table_shows_both_and_what_never_began() -> None:
     assert "read-10u: " not in text.split("elections:")[0], "a closed loop needs no note"
 
 
-def test_a_schedule_that_was_kept_needs_no_warning() -> None:
+def test_a_schedule_that_was_kept_needs_no_warning():
     kept = result_samples.outcome(uncorrected=ACTUAL, not_started=0, schedule_lag_s=0.004, redirected=1)
     text = results_table([open_loop(outcome=kept, rate_changes=())])
     assert "200 requests/s asked for; the longest that one began late: 4.00 ms" in text

@@ -12,7 +12,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.load.run_model import RunOutcome
 from confman_tui.load.second import NodeCounts, SecondCounts
 from confman_tui.load.totals import RunTotals
 from confman_tui.load.workers import messages
@@ -41,12 +40,12 @@ latencies = st.lists(
 )
 
 
-def by_sort(values: list[int], percent: int | str) -> int:
+def by_sort(values, percent):
     """The definition, as literally as can be."""
     return sorted(values)[max(1, ceil(Fraction(percent) * len(values) / 100)) - 1]
 
 
-def a_run(values: list[int]) -> RunOutcome:
+def a_run(values):
     """Three workers share the requests, to two nodes, in seconds that go over the wire and are put together again; the
     figures of each second are checked on the way."""
     merger, totals = SecondsMerger(0.0), RunTotals(0.0)
@@ -72,7 +71,7 @@ def a_run(values: list[int]) -> RunOutcome:
 
 @settings(deadline=None)
 @given(latencies)
-def test_every_percentile_is_that_of_a_sort(values: list[int]) -> None:
+def test_every_percentile_is_that_of_a_sort(values):
     outcome = a_run(values)
     result = result_samples.result("read-10u", outcome=outcome, elections=(), verification=None)
     document = json.loads(json.dumps(scenario_document(result)))

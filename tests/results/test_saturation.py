@@ -1,11 +1,8 @@
 """What the generator used, and that it was the limit, in the timeline, the table and the JSON."""
 
-from __future__ import annotations
-
 import csv
 import json
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -38,7 +35,7 @@ WATCHED = GeneratorSample(
 )
 
 
-def test_the_timeline_has_a_row_a_second_of_it(tmp_path: Path) -> None:
+def test_the_timeline_has_a_row_a_second_of_it(tmp_path):
     writer = TimelineWriter(tmp_path / "a.csv", result_samples.NODES)
     busy = result_samples.sample(0, worker_cpu={"worker-1": 0.5, "worker-2": 0.75}, worker_wait={"worker-1": 0.25})
     writer.row(busy, result_samples.view(), [bound_mark(BOUND)], generator=WATCHED)
@@ -62,7 +59,7 @@ def test_the_timeline_has_a_row_a_second_of_it(tmp_path: Path) -> None:
     assert None not in first
 
 
-def test_the_table_says_whose_limit_it_was_and_what_to_do() -> None:
+def test_the_table_says_whose_limit_it_was_and_what_to_do():
     lines = results_table(
         [result_samples.result(generator_bound=BOUND), result_samples.result("write-1u")]
     ).splitlines()
@@ -77,7 +74,7 @@ def test_the_table_says_whose_limit_it_was_and_what_to_do() -> None:
     assert max(map(len, lines)) <= WIDTH
 
 
-def test_the_json_holds_the_verdict_and_the_means() -> None:
+def test_the_json_holds_the_verdict_and_the_means():
     document = scenario_document(result_samples.result(generator=USE, generator_bound=BOUND))
     assert document["generator_bound"] == {"seconds": 12, "reason": BOUND.reason, "advice": BOUND.advice, "since": None}
     generator = document["generator"]
@@ -90,7 +87,7 @@ def test_the_json_holds_the_verdict_and_the_means() -> None:
     assert nobody["generator"] is None
 
 
-def test_it_is_read_back_from_the_file(tmp_path: Path) -> None:
+def test_it_is_read_back_from_the_file(tmp_path):
     chosen = result_samples.settings_for(tmp_path)
     saved = save_result(result_samples.result(generator=USE, generator_bound=BOUND), chosen, result_samples.CLUSTER)
     path = tmp_path / "small-write-10u_summary.json"
@@ -112,7 +109,7 @@ def test_it_is_read_back_from_the_file(tmp_path: Path) -> None:
         {"generator": []},
     ],
 )
-def test_a_damaged_one_is_refused_in_a_sentence(change: dict[str, object], tmp_path: Path) -> None:
+def test_a_damaged_one_is_refused_in_a_sentence(change, tmp_path):
     save_result(result_samples.result(generator=USE), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     path = tmp_path / "small-write-10u_summary.json"
     path.write_text(json.dumps({**json.loads(path.read_text()), **change}))
@@ -120,7 +117,7 @@ def test_a_damaged_one_is_refused_in_a_sentence(change: dict[str, object], tmp_p
         read_summary(path)
 
 
-def test_a_summary_of_an_earlier_version_is_still_read(tmp_path: Path) -> None:
+def test_a_summary_of_an_earlier_version_is_still_read(tmp_path):
     save_result(result_samples.result(generator=USE), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     path = tmp_path / "small-write-10u_summary.json"
     document = json.loads(path.read_text())

@@ -1,7 +1,5 @@
 """A series as table, CSV and JSON."""
 
-from __future__ import annotations
-
 import csv
 import json
 from dataclasses import replace
@@ -22,7 +20,7 @@ from confman_tui.session.series import _with_size
 from tests.support import result_samples
 
 
-def test_the_table_of_a_series_of_users() -> None:
+def test_the_table_of_a_series_of_users():
     assert series_table(result_samples.user_series({1: 1500, 10: 3000, 50: 3100, 100: 3050})).splitlines() == [
         "read-10u against users · 5 s each · tier small",
         "users      req/s                  p50 ms  p95 ms  p99 ms  max ms  failed",
@@ -34,12 +32,12 @@ def test_the_table_of_a_series_of_users() -> None:
     ]
 
 
-def test_a_missing_knee_is_stated() -> None:
+def test_a_missing_knee_is_stated():
     growing = result_samples.user_series({1: 100, 10: 990, 20: 1950})
     assert verdict_of(growing) == ["no knee: throughput grows on with the users"]
 
 
-def test_two_points_have_no_knee_and_the_reason_is_stated() -> None:
+def test_two_points_have_no_knee_and_the_reason_is_stated():
     level = result_samples.user_series({1: 900, 10: 900})
     assert verdict_of(level) == ["no knee: 2 whole steps, and a bend shows with 3 or more"]
     assert knee_of(level) is None
@@ -48,7 +46,7 @@ def test_two_points_have_no_knee_and_the_reason_is_stated() -> None:
     ]
 
 
-def test_steps_that_the_generator_limited_make_no_knee() -> None:
+def test_steps_that_the_generator_limited_make_no_knee():
     series = result_samples.user_series({1: 100, 10: 990, 20: 1000, 50: 1010})
     bound = GeneratorBound(4, "the load's thread used 97 % of a core", "fewer users")
     points = [
@@ -70,13 +68,13 @@ def test_steps_that_the_generator_limited_make_no_knee() -> None:
         ((400, 390, 360), "no knee: 100 KB gets 90 % of the best throughput"),
     ],
 )
-def test_the_verdict_of_a_series_of_payloads(rates: tuple[int, ...], said: str) -> None:
+def test_the_verdict_of_a_series_of_payloads(rates, said):
     sizes = (10, 1024, 102_400)
     points = tuple(SeriesPoint(size, (result_samples.run(rate),)) for size, rate in zip(sizes, rates, strict=True))
     assert verdict_of(Series(SeriesKind.PAYLOAD, ("read-10u",), "small", 5.0, sizes, points)) == [said]
 
 
-def test_a_step_that_was_stopped_is_shown_but_bends_no_curve() -> None:
+def test_a_step_that_was_stopped_is_shown_but_bends_no_curve():
     series = result_samples.user_series({1: 100, 2: 200, 4: 400}, stopped_early=True, wanted=(1, 2, 4, 8))
     cut = SeriesPoint(8, (result_samples.run(3, stopped_early=True),))
     series = replace(series, points=(*series.points, cut))
@@ -87,7 +85,7 @@ def test_a_step_that_was_stopped_is_shown_but_bends_no_curve() -> None:
     assert "stopped early, after step 3 of 4" in series_table(replace(series, points=series.points[:3]))
 
 
-def test_the_table_of_a_sweep_shows_the_slopes() -> None:
+def test_the_table_of_a_sweep_shows_the_slopes():
     series = result_samples.sweep()
     line = slope_of(series, "read-1u")
     assert line is not None
@@ -103,7 +101,7 @@ def test_the_table_of_a_sweep_shows_the_slopes() -> None:
     assert series_document(series)["knee"] is None
 
 
-def test_a_step_that_ran_at_another_size_is_marked() -> None:
+def test_a_step_that_ran_at_another_size_is_marked():
     series = result_samples.sweep((1000, 4000))
     points = [
         replace(point, results=tuple(_with_size(one, point.value) for one in point.results)) for point in series.points
@@ -119,7 +117,7 @@ def test_a_step_that_ran_at_another_size_is_marked() -> None:
     assert _with_size(replace(read, entries_before=4003), 4000).note == "", "the probe's own"
 
 
-def test_repeated_steps_show_which_changes_are_noise() -> None:
+def test_repeated_steps_show_which_changes_are_noise():
     points = tuple(
         SeriesPoint(users, (replace(result_samples.repeated(rates), users=users),))
         for users, rates in {1: [100, 102, 98], 2: [199, 203, 198], 4: [202, 198, 200]}.items()
@@ -131,7 +129,7 @@ def test_repeated_steps_show_which_changes_are_noise() -> None:
     assert verdict_of(series)[0].startswith("knee at 2 users: 199.0 req/s")
 
 
-def test_files_and_documents_hold_every_step(tmp_path: Path) -> None:
+def test_files_and_documents_hold_every_step(tmp_path):
     series = save_series(
         result_samples.user_series({1: 1500, 10: 3000, 50: 3100}),
         result_samples.settings_for(tmp_path),
@@ -155,7 +153,7 @@ def test_files_and_documents_hold_every_step(tmp_path: Path) -> None:
     assert document["cluster"] == result_samples.CLUSTER
 
 
-def test_results_only_shows_the_series_of_a_folder(tmp_path: Path) -> None:
+def test_results_only_shows_the_series_of_a_folder(tmp_path):
     settings = result_samples.settings_for(tmp_path)
     points = result_samples.user_series({1: 1500, 10: 3000, 50: 3100})
     saved = [save_series(series, settings, result_samples.CLUSTER) for series in (points, result_samples.sweep())]
@@ -170,7 +168,7 @@ def test_results_only_shows_the_series_of_a_folder(tmp_path: Path) -> None:
         results_only(tmp_path)
 
 
-def test_the_files_of_a_sweep(tmp_path: Path) -> None:
+def test_the_files_of_a_sweep(tmp_path):
     series = save_series(result_samples.sweep(), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     assert [Path(file).name for file in series.files] == ["small-sweep.csv", "small-sweep.json"]
     document = json.loads((tmp_path / "small-sweep.json").read_text(encoding="utf-8"))
@@ -178,7 +176,7 @@ def test_the_files_of_a_sweep(tmp_path: Path) -> None:
     assert len((tmp_path / "small-sweep.csv").read_text(encoding="utf-8").splitlines()) == 1 + 2 * 4
 
 
-def test_a_folder_that_can_not_be_written_is_reported(tmp_path: Path) -> None:
+def test_a_folder_that_can_not_be_written_is_reported(tmp_path):
     with pytest.raises(UsageError, match=r"small-sweep\.csv can't be written"):
         save_series(result_samples.sweep(), result_samples.settings_for(tmp_path / "missing"), result_samples.CLUSTER)
 
@@ -195,17 +193,17 @@ def test_a_folder_that_can_not_be_written_is_reported(tmp_path: Path) -> None:
         (SeriesKind.ENTRIES, 10_000, "10,000 entries"),
     ],
 )
-def test_values_in_words(kind: SeriesKind, value: int, words: str) -> None:
+def test_values_in_words(kind, value, words):
     assert value_words(kind, value) == words
 
 
 @given(st.floats(-1, 2), st.integers(1, 40))
-def test_a_bar_has_its_width_whatever_its_share(share: float, width: int) -> None:
+def test_a_bar_has_its_width_whatever_its_share(share, width):
     assert len(text_bar(share, width)) == width
 
 
 @given(st.dictionaries(st.integers(1, 100_000), st.floats(0, 1e6), min_size=1, max_size=12))
-def test_any_series_has_a_table_and_a_document(rates: dict[int, float]) -> None:
+def test_any_series_has_a_table_and_a_document(rates):
     series = result_samples.user_series(dict(sorted(rates.items())))
     assert max(map(len, series_table(series).splitlines())) <= 100
     json.dumps(series_document(series), allow_nan=False)

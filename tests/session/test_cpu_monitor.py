@@ -1,13 +1,10 @@
 """The generator's watch on real processes: whose CPU is whose, also after a node came back under another pid."""
 
-from __future__ import annotations
-
 import asyncio
 import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 
 import psutil
@@ -31,7 +28,7 @@ sys.stdin.read()
 
 
 @contextmanager
-def child(code: str, *arguments: str) -> Iterator[tuple[subprocess.Popen[str], str]]:
+def child(code, *arguments):
     """A Python process and the first line it prints; gone at the end."""
     process = subprocess.Popen(
         [sys.executable, "-c", code, *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
@@ -50,19 +47,19 @@ def child(code: str, *arguments: str) -> Iterator[tuple[subprocess.Popen[str], s
 class Ahead:
     """A monotonic clock that a test can put forward, so that it need not wait for a search to be due."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.ahead = 0.0
 
-    def __call__(self) -> float:
+    def __call__(self):
         return time.monotonic() + self.ahead
 
 
 def meter(
-    *nodes: str,
-    own_pids: Callable[[], Mapping[str, int]] | None = None,
-    clock: Callable[[], float] = time.monotonic,
-    load_thread: Callable[[], int | None] = lambda: None,
-) -> CpuMeter:
+    *nodes,
+    own_pids=None,
+    clock=time.monotonic,
+    load_thread=lambda: None,
+):
     return CpuMeter(nodes, own_pids=own_pids, answering=lambda: nodes, load_thread=load_thread, monotonic=clock)
 
 
@@ -70,18 +67,18 @@ TICKS_S = 0.05
 """The system counts CPU time in ticks of 10 ms, for each process."""
 
 
-def burn(seconds: float) -> None:
+def burn(seconds):
     """Use so much CPU on this thread."""
     until = time.thread_time() + seconds
     while time.thread_time() < until:
         pass
 
 
-def test_a_process_and_its_children_are_one_figure() -> None:
+def test_a_process_and_its_children_are_one_figure():
     with child(BURN) as (process, _):
         measure = meter()
 
-        def used() -> float:
+        def used():
             return time.process_time() + _cpu(process.pid)
 
         earliest = used()
@@ -99,7 +96,7 @@ def test_a_process_and_its_children_are_one_figure() -> None:
     assert reading.nodes == {}
 
 
-def test_the_demos_nodes_are_not_counted_as_the_program() -> None:
+def test_the_demos_nodes_are_not_counted_as_the_program():
     with child(BURN) as (process, _):
         measure = meter("http://n1", own_pids=lambda: {"http://n1": process.pid})
         earliest = _cpu(process.pid)
@@ -114,7 +111,7 @@ def test_the_demos_nodes_are_not_counted_as_the_program() -> None:
     assert reading.program * reading.seconds < spent
 
 
-def test_an_external_node_is_found_by_its_port_and_again_under_another_pid() -> None:
+def test_an_external_node_is_found_by_its_port_and_again_under_another_pid():
     clock = Ahead()
     with child(LISTEN, "0", "idle") as (process, port):
         node = f"http://127.0.0.1:{port}"
@@ -133,10 +130,10 @@ def test_an_external_node_is_found_by_its_port_and_again_under_another_pid() -> 
         assert measure.read().nodes[node] > 0
 
 
-def test_a_node_that_is_not_found_is_looked_for_ever_more_rarely(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_node_that_is_not_found_is_looked_for_ever_more_rarely(monkeypatch):
     clock, searches = [0.0], list[float]()
 
-    def search(nodes: Sequence[str]) -> dict[str, psutil.Process]:
+    def search(nodes):
         searches.append(clock[0])
         return {}
 
@@ -148,14 +145,14 @@ def test_a_node_that_is_not_found_is_looked_for_ever_more_rarely(monkeypatch: py
     assert searches == [0.0, 6.0, 18.0, 42.0, 90.0, 150.0, 210.0, 270.0]
 
 
-def test_nodes_elsewhere_are_not_looked_for() -> None:
+def test_nodes_elsewhere_are_not_looked_for():
     here, elsewhere = ("http://127.0.0.1:1", "http://localhost:2"), ("http://192.0.2.1:3", "http://nowhere.invalid:4")
     assert local_nodes([*here, *elsewhere]) == here
     assert local_nodes([f"http://{address}:1" for address in _own_addresses()])
     assert processes_of(["http://127.0.0.1:1"]) == {}
 
 
-def test_a_proxy_is_not_the_node(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_proxy_is_not_the_node(monkeypatch):
     with child(LISTEN, "0", "idle") as (_, port):
         node = f"http://127.0.0.1:{port}"
         assert processes_of([node]).keys() == {node}
@@ -163,10 +160,10 @@ def test_a_proxy_is_not_the_node(monkeypatch: pytest.MonkeyPatch) -> None:
         assert processes_of([node]) == {}
 
 
-def test_waiting_for_a_core_is_that_of_the_loads_thread() -> None:
+def test_waiting_for_a_core_is_that_of_the_loads_thread():
     end = threading.Event()
 
-    def work() -> None:
+    def work():
         while not end.is_set():
             pass
 
@@ -192,17 +189,17 @@ def test_waiting_for_a_core_is_that_of_the_loads_thread() -> None:
     assert meter(load_thread=lambda: 1 << 22).read().load_wait is None, "no such thread"
 
 
-def _cpu(pid: int) -> float:
+def _cpu(pid):
     times = psutil.Process(pid).cpu_times()
     return float(times.user + times.system)
 
 
-def _own_addresses() -> list[str]:
+def _own_addresses():
     every = [address for addresses in psutil.net_if_addrs().values() for address in addresses]
     return [address.address for address in every if address.family.name == "AF_INET"]
 
 
-async def watched(watch: GeneratorWatch, events: list[Event], count: int) -> list[GeneratorWatched]:
+async def watched(watch, events, count):
     """The first ``count`` readings."""
     async with asyncio.timeout(DEADLINE_S):
         while len(events) < count:  # noqa: ASYNC110 (the sink is a plain list)
@@ -210,7 +207,7 @@ async def watched(watch: GeneratorWatch, events: list[Event], count: int) -> lis
     return [event for event in events if isinstance(event, GeneratorWatched)]
 
 
-async def test_a_reading_comes_a_second_and_knows_the_lags() -> None:
+async def test_a_reading_comes_a_second_and_knows_the_lags():
     events: list[Event] = []
     lags = [0.007, 0.003]
     watch = GeneratorWatch(meter(), lambda: lags.pop() if lags else 0.0, events.append)
@@ -227,7 +224,7 @@ async def test_a_reading_comes_a_second_and_knows_the_lags() -> None:
     assert second.sample.seconds == pytest.approx(second.sample.at - first.sample.at, abs=0.05)
 
 
-async def test_a_run_begins_with_a_reading_of_its_own_and_sets_the_pace() -> None:
+async def test_a_run_begins_with_a_reading_of_its_own_and_sets_the_pace():
     """What was used before the run does not count for its first second."""
     events: list[Event] = []
     watch = GeneratorWatch(meter(), lambda: 0.0, events.append, clock=time.monotonic)
@@ -246,7 +243,7 @@ async def test_a_run_begins_with_a_reading_of_its_own_and_sets_the_pace() -> Non
     assert second.sample.at > first.sample.at
 
 
-async def test_a_screen_that_hangs_is_late_though_it_notes_nothing() -> None:
+async def test_a_screen_that_hangs_is_late_though_it_notes_nothing():
     now = [1000.0]
     watch = GeneratorWatch(meter(), lambda: 0.0, lambda event: None, clock=lambda: now[0])
     assert watch._screen_lag(now[0]) is None, "there is no screen"

@@ -1,13 +1,9 @@
 """Whose data is on the cluster, and that it goes away: the session on a real cluster of one node."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
-from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -15,11 +11,9 @@ from confman_tui.cli import make_demo
 from confman_tui.cluster.client import ConfmanClient
 from confman_tui.cluster.lease import Lease, LeaseHeldError
 from confman_tui.core.errors import EXIT_UNWRITTEN, ClusterError
-from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.session import changes
 from confman_tui.session.events import (
     ClusterChanged,
-    Event,
     LeftoversFound,
     NoticeGiven,
     Phase,
@@ -37,14 +31,14 @@ pytestmark = pytest.mark.heavy
 
 
 @pytest.fixture(scope="module")
-def cluster() -> Iterator[DemoCluster]:
+def cluster():
     """One for all tests here: each leaves it running and without data."""
     with ready_cluster(1) as cluster:
         yield cluster
 
 
 @asynccontextmanager
-async def benchmark(cluster: DemoCluster, home: Path) -> AsyncIterator[tuple[Session, RecordedEvents]]:
+async def benchmark(cluster, home):
     recorded = RecordedEvents()
     session = Session(settings_for(cluster.urls[0], home), recorded, make_demo, interactive=True)
     try:
@@ -53,7 +47,7 @@ async def benchmark(cluster: DemoCluster, home: Path) -> AsyncIterator[tuple[Ses
         await session.close()
 
 
-async def namespaces(cluster: DemoCluster) -> set[str]:
+async def namespaces(cluster):
     client = ConfmanClient(ADMIN, nodes=cluster.urls)
     try:
         return {namespace.path for namespace in await client.list_namespaces(cluster.urls[0])}
@@ -61,11 +55,11 @@ async def namespaces(cluster: DemoCluster) -> set[str]:
         await client.aclose()
 
 
-def cleaning(event: Event) -> bool:
+def cleaning(event):
     return isinstance(event, ProgressMade) and event.activity is Phase.CLEANING
 
 
-async def test_what_others_have_is_told_and_left_alone(cluster: DemoCluster, tmp_path: Path) -> None:
+async def test_what_others_have_is_told_and_left_alone(cluster, tmp_path):
     """Also where a name differs from one of this program's only in case, which Confman ignores."""
     async with ConfmanClient(ADMIN, nodes=cluster.urls) as client:
         for name in ("theirs", "Bench-Small-001"):
@@ -84,7 +78,7 @@ async def test_what_others_have_is_told_and_left_alone(cluster: DemoCluster, tmp
 
 
 @pytest.mark.slow
-async def test_fresh_gives_each_scenario_the_same_entries(cluster: DemoCluster, tmp_path: Path) -> None:
+async def test_fresh_gives_each_scenario_the_same_entries(cluster, tmp_path):
     async with benchmark(cluster, tmp_path) as (session, _):
         session.settings = replace(session.settings, fresh=True, duration_s=0.4)
         await session.open()
@@ -94,9 +88,7 @@ async def test_fresh_gives_each_scenario_the_same_entries(cluster: DemoCluster, 
     assert await namespaces(cluster) == set()
 
 
-async def test_a_leader_that_dies_before_the_entries_are_counted_ends_no_run(
-    cluster: DemoCluster, tmp_path: Path
-) -> None:
+async def test_a_leader_that_dies_before_the_entries_are_counted_ends_no_run(cluster, tmp_path):
     async with benchmark(cluster, tmp_path) as (session, _):
         session.settings = replace(session.settings, duration_s=0.4)
         await session.open()
@@ -108,14 +100,12 @@ async def test_a_leader_that_dies_before_the_entries_are_counted_ends_no_run(
     assert await namespaces(cluster) == set()
 
 
-async def test_a_tier_in_use_leaves_the_present_one_as_it_is(
-    cluster: DemoCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_tier_in_use_leaves_the_present_one_as_it_is(cluster, tmp_path, monkeypatch):
     async with benchmark(cluster, tmp_path) as (session, _):
         await session.open()
         seeded = await namespaces(cluster)
 
-        async def held(*arguments: object) -> Lease:
+        async def held(*arguments):
             raise LeaseHeldError("tier large of this cluster is in use")
 
         monkeypatch.setattr(Lease, "acquire", held)
@@ -132,7 +122,7 @@ async def test_a_tier_in_use_leaves_the_present_one_as_it_is(
 
 
 @pytest.mark.slow
-async def test_another_tier_takes_the_place_of_the_first(cluster: DemoCluster, tmp_path: Path) -> None:
+async def test_another_tier_takes_the_place_of_the_first(cluster, tmp_path):
     async with benchmark(cluster, tmp_path) as (session, _):
         await session.open()
         await changes.choose_tier(session, "large")
@@ -142,7 +132,7 @@ async def test_another_tier_takes_the_place_of_the_first(cluster: DemoCluster, t
     assert await namespaces(cluster) == set()
 
 
-async def test_a_change_of_tier_that_is_stopped_keeps_what_is_there_ours(cluster: DemoCluster, tmp_path: Path) -> None:
+async def test_a_change_of_tier_that_is_stopped_keeps_what_is_there_ours(cluster, tmp_path):
     async with benchmark(cluster, tmp_path) as (session, recorded):
         await session.open()
         recorded.when(cleaning, session.stop)
@@ -155,7 +145,7 @@ async def test_a_change_of_tier_that_is_stopped_keeps_what_is_there_ours(cluster
     assert await namespaces(cluster) == set()
 
 
-async def test_removing_leftovers_that_is_stopped_claims_nothing(cluster: DemoCluster, tmp_path: Path) -> None:
+async def test_removing_leftovers_that_is_stopped_claims_nothing(cluster, tmp_path):
     client = ConfmanClient(ADMIN, nodes=cluster.urls)
     for number in range(20):
         await client.put_namespace(cluster.urls[0], f"bench-large-{number:03d}", "left")
@@ -172,7 +162,7 @@ async def test_removing_leftovers_that_is_stopped_claims_nothing(cluster: DemoCl
     assert await namespaces(cluster) == set()
 
 
-async def test_a_search_that_is_stopped_opens_nothing(cluster: DemoCluster, tmp_path: Path) -> None:
+async def test_a_search_that_is_stopped_opens_nothing(cluster, tmp_path):
     """Neither was the key tried nor the tier claimed: a run on it could disturb another program's data."""
     async with benchmark(cluster, tmp_path) as (session, recorded):
         recorded.when(lambda event: isinstance(event, PhaseChanged) and event.phase is Phase.FINDING, session.stop)
@@ -184,9 +174,7 @@ async def test_a_search_that_is_stopped_opens_nothing(cluster: DemoCluster, tmp_
     assert await namespaces(cluster) == set()
 
 
-async def test_waiting_for_a_leader_before_a_run_is_shown_and_can_be_stopped(
-    cluster: DemoCluster, tmp_path: Path
-) -> None:
+async def test_waiting_for_a_leader_before_a_run_is_shown_and_can_be_stopped(cluster, tmp_path):
     async with benchmark(cluster, tmp_path) as (session, recorded):
         await session.open()
         session.settings = replace(session.settings, duration_s=0.4)
@@ -205,12 +193,10 @@ async def test_waiting_for_a_leader_before_a_run_is_shown_and_can_be_stopped(
     assert await namespaces(cluster) == set()
 
 
-async def test_a_run_that_can_not_begin_leaves_the_probe_as_it_was(
-    cluster: DemoCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_run_that_can_not_begin_leaves_the_probe_as_it_was(cluster, tmp_path, monkeypatch):
     """Otherwise each of its writes would go on making a new entry, ten a second, for hours."""
 
-    def broken(*_: object, **__: object) -> None:
+    def broken(*_, **__):
         raise ClusterError("it can't begin")
 
     async with benchmark(cluster, tmp_path) as (session, _):
@@ -223,7 +209,7 @@ async def test_a_run_that_can_not_begin_leaves_the_probe_as_it_was(
     assert await namespaces(cluster) == set()
 
 
-async def test_a_run_without_a_folder_for_its_files_still_has_figures(cluster: DemoCluster, tmp_path: Path) -> None:
+async def test_a_run_without_a_folder_for_its_files_still_has_figures(cluster, tmp_path):
     async with benchmark(cluster, tmp_path) as (session, _):
         await session.open()
         shutil.rmtree(tmp_path / "results")
@@ -235,12 +221,10 @@ async def test_a_run_without_a_folder_for_its_files_still_has_figures(cluster: D
         assert not session.cluster.monitor.booking
 
 
-async def test_a_cluster_that_was_lost_while_seeding_can_be_tried_again(
-    cluster: DemoCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_cluster_that_was_lost_while_seeding_can_be_tried_again(cluster, tmp_path, monkeypatch):
     """Its own claim of the first try stands on the cluster; that must not refuse the second."""
 
-    async def lost(*arguments: object) -> None:
+    async def lost(*arguments):
         raise ClusterError("the cluster took nothing for 30 s")
 
     async with benchmark(cluster, tmp_path) as (session, _):
@@ -253,7 +237,7 @@ async def test_a_cluster_that_was_lost_while_seeding_can_be_tried_again(
     assert await namespaces(cluster) == set()
 
 
-async def test_seeding_that_is_stopped_goes_on_with_the_next_run(cluster: DemoCluster, tmp_path: Path) -> None:
+async def test_seeding_that_is_stopped_goes_on_with_the_next_run(cluster, tmp_path):
     async with benchmark(cluster, tmp_path) as (session, recorded):
         recorded.when(lambda event: isinstance(event, ProgressMade) and event.activity is Phase.SEEDING, session.stop)
         await session.open()

@@ -1,7 +1,5 @@
 """The drill's rounds and its verdict, in simulated time."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -19,14 +17,14 @@ PLAN = DrillPlan(rounds=3, kind=FaultKind.KILL)
 KEPT = Verification(acknowledged=100, checked=100)
 
 
-async def warmed(host: SimulatedHost) -> SimulatedHost:
+async def warmed(host):
     """As a drill finds it: the load runs, the polls have come in."""
     await host.sleep(1.0)
     return host
 
 
 @pytest.mark.parametrize("kind", [FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.MUTE])
-async def test_rounds_are_measured_and_judged(kind: FaultKind) -> None:
+async def test_rounds_are_measured_and_judged(kind):
     host = await warmed(SimulatedHost(outage_s=1.0))
     ended = await run_rounds(host, replace(PLAN, kind=kind))
     assert ended.rounds == tuple(host.rounds)
@@ -53,7 +51,7 @@ async def test_rounds_are_measured_and_judged(kind: FaultKind) -> None:
     assert host.down == {}
 
 
-async def test_a_limit_holds_or_is_broken() -> None:
+async def test_a_limit_holds_or_is_broken():
     host = await warmed(SimulatedHost(outage_s=1.0))
     ended = await run_rounds(host, replace(PLAN, max_unavailable_s=2.0))
     assert (ended.exit_code, "limit of 2 s held" in ended.verdict) == (0, True)
@@ -63,7 +61,7 @@ async def test_a_limit_holds_or_is_broken() -> None:
     assert (ended.exit_code, "broken in 1 of 3" in ended.verdict) == (4, True)
 
 
-async def test_without_a_leader_there_is_nothing_to_drill_on() -> None:
+async def test_without_a_leader_there_is_nothing_to_drill_on():
     host = SimulatedHost()
     host.leader = None
     with pytest.raises(ClusterError, match="no node leads"):
@@ -71,7 +69,7 @@ async def test_without_a_leader_there_is_nothing_to_drill_on() -> None:
     assert host.faults == []
 
 
-async def test_a_fault_that_must_not_be_done_ends_it_with_the_sentence() -> None:
+async def test_a_fault_that_must_not_be_done_ends_it_with_the_sentence():
     host = await warmed(SimulatedHost())
     host.refuses = "faults need --allow-faults"
     with pytest.raises(FaultRefusedError, match="--allow-faults"):
@@ -79,12 +77,12 @@ async def test_a_fault_that_must_not_be_done_ends_it_with_the_sentence() -> None
 
 
 async def test_a_leader_that_falls_silent_before_the_first_fault_costs_a_round_only(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+    monkeypatch,
+):
     host = await warmed(SimulatedHost())
     cause = host.cause
 
-    async def silent(kind: FaultKind, node: str) -> Fault:
+    async def silent(kind, node):
         monkeypatch.setattr(host, "cause", cause)
         host.down[node] = FaultKind.PAUSE
         await host.sleep(1.0)
@@ -96,7 +94,7 @@ async def test_a_leader_that_falls_silent_before_the_first_fault_costs_a_round_o
     assert [round_.reason for round_ in ended.rounds] == [f"{NODES[0]} does not answer", ""]
 
 
-async def test_a_node_that_never_comes_back_ends_the_drill() -> None:
+async def test_a_node_that_never_comes_back_ends_the_drill():
     host = await warmed(SimulatedHost())
     host.comes_back = False
     ended = await run_rounds(host, PLAN)
@@ -108,7 +106,7 @@ async def test_a_node_that_never_comes_back_ends_the_drill() -> None:
 
 
 @pytest.mark.parametrize("kind", [FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE])
-async def test_a_round_says_how_long_the_nodes_return_took(kind: FaultKind) -> None:
+async def test_a_round_says_how_long_the_nodes_return_took(kind):
     host = await warmed(SimulatedHost(return_s=0.5))
     host.not_ready[NODES[0]] = 2.5
     ended = await run_rounds(host, replace(PLAN, kind=kind, rounds=2))
@@ -122,7 +120,7 @@ async def test_a_round_says_how_long_the_nodes_return_took(kind: FaultKind) -> N
     assert ended.exit_code == 0
 
 
-async def test_a_node_that_stays_not_ready_ends_the_drill_with_the_sentence() -> None:
+async def test_a_node_that_stays_not_ready_ends_the_drill_with_the_sentence():
     host = await warmed(SimulatedHost(return_s=0.1))
     host.not_ready[NODES[0]] = 33.0
     ended = await run_rounds(host, replace(PLAN, kind=FaultKind.PAUSE, return_limit_s=30.0))
@@ -135,14 +133,14 @@ async def test_a_node_that_stays_not_ready_ends_the_drill_with_the_sentence() ->
     assert host.finished == 1
 
 
-async def test_the_last_state_is_not_described_as_having_lasted_all_the_time() -> None:
+async def test_the_last_state_is_not_described_as_having_lasted_all_the_time():
     host = await warmed(SimulatedHost(return_s=8.0))
     host.not_ready[NODES[0]] = 1e9
     ended = await run_rounds(host, replace(PLAN, return_limit_s=10.0))
     assert ended.rounds[0].no_return == "did not come back: not ready for 2 s, not caught up for 10 s"
 
 
-async def test_a_node_that_returns_late_is_waited_for_as_long_as_was_asked() -> None:
+async def test_a_node_that_returns_late_is_waited_for_as_long_as_was_asked():
     host = await warmed(SimulatedHost(return_s=0.1))
     host.not_ready[NODES[0]] = 33.0
     ended = await run_rounds(host, replace(PLAN, rounds=2, kind=FaultKind.PAUSE, return_limit_s=60.0))
@@ -151,16 +149,16 @@ async def test_a_node_that_returns_late_is_waited_for_as_long_as_was_asked() -> 
     assert ended.exit_code == 0
 
 
-async def test_an_answer_from_before_the_end_of_the_fault_is_no_return() -> None:
+async def test_an_answer_from_before_the_end_of_the_fault_is_no_return():
     """An election that nobody saw: as far as the polls show, all is well when the fault ends."""
 
     class Unseen(SimulatedHost):
-        async def cause(self, kind: FaultKind, node: str) -> Fault:
+        async def cause(self, kind, node):
             fault = Fault(kind, node, self.clock, "drill")
             self.faults.append(fault)
             return fault
 
-        async def revive(self) -> tuple[Fault, ...]:
+        async def revive(self):
             self.down[NODES[0]] = FaultKind.PAUSE
             self.due.append((self.clock + 4.0, self.down.clear))
             return (Fault(FaultKind.HEAL, NODES[0], self.clock, "drill"),)
@@ -170,7 +168,7 @@ async def test_an_answer_from_before_the_end_of_the_fault_is_no_return() -> None
     assert ended.rounds[0].return_s == pytest.approx(4.0, abs=0.12)
 
 
-async def test_a_fault_that_cannot_be_undone_has_no_end_to_count_from() -> None:
+async def test_a_fault_that_cannot_be_undone_has_no_end_to_count_from():
     host = SimulatedHost()
     host.due.append((host.clock + 5.0, lambda: setattr(host, "refuses", "no --restart-cmd says how")))
     ended = await run_rounds(await warmed(host), replace(PLAN, return_limit_s=5.0))
@@ -178,7 +176,7 @@ async def test_a_fault_that_cannot_be_undone_has_no_end_to_count_from() -> None:
     assert ended.exit_code == 4
 
 
-async def test_a_stop_ends_the_wait_for_a_node() -> None:
+async def test_a_stop_ends_the_wait_for_a_node():
     host = await warmed(SimulatedHost())
     host.not_ready[NODES[0]] = 1e9
     host.due.append((host.clock + 20.0, lambda: setattr(host, "stop", True)))
@@ -189,7 +187,7 @@ async def test_a_stop_ends_the_wait_for_a_node() -> None:
     assert ended.exit_code == 0
 
 
-async def test_writes_that_never_come_back_break_every_limit() -> None:
+async def test_writes_that_never_come_back_break_every_limit():
     host = SimulatedHost()
     host.outages = lambda number: 1e9
     ended = await run_rounds(await warmed(host), replace(PLAN, rounds=1, return_limit_s=5.0))
@@ -199,7 +197,7 @@ async def test_writes_that_never_come_back_break_every_limit() -> None:
     assert ended.exit_code == 4
 
 
-async def test_a_leader_that_is_kept_with_worse_links_is_no_outage() -> None:
+async def test_a_leader_that_is_kept_with_worse_links_is_no_outage():
     host = await warmed(SimulatedHost())
     begun = host.now()
     ended = await run_rounds(host, replace(PLAN, rounds=2, kind=FaultKind.SLOW))
@@ -212,7 +210,7 @@ async def test_a_leader_that_is_kept_with_worse_links_is_no_outage() -> None:
     assert host.worse == set()
 
 
-async def test_too_few_writes_are_no_steady_state_and_no_fault_is_caused() -> None:
+async def test_too_few_writes_are_no_steady_state_and_no_fault_is_caused():
     host = await warmed(SimulatedHost(write_s=0.5))
     ended = await run_rounds(host, replace(PLAN, rounds=2, steady_limit_s=10.0))
     assert host.faults == []
@@ -221,7 +219,7 @@ async def test_too_few_writes_are_no_steady_state_and_no_fault_is_caused() -> No
     assert ended.exit_code == 1
 
 
-async def test_a_node_that_is_down_ends_it_soon_and_is_named() -> None:
+async def test_a_node_that_is_down_ends_it_soon_and_is_named():
     host = await warmed(SimulatedHost())
     host.down[NODES[2]] = FaultKind.KILL
     began = host.now()
@@ -234,7 +232,7 @@ async def test_a_node_that_is_down_ends_it_soon_and_is_named() -> None:
     assert "could not be shown" in ended.verdict
 
 
-async def test_a_node_that_is_down_for_a_moment_is_waited_for() -> None:
+async def test_a_node_that_is_down_for_a_moment_is_waited_for():
     host = await warmed(SimulatedHost())
     host.down[NODES[2]] = FaultKind.KILL
     host.due.append((host.now() + PLAN.down_limit_s - 2.0, host.down.clear))
@@ -243,7 +241,7 @@ async def test_a_node_that_is_down_for_a_moment_is_waited_for() -> None:
     assert ended.exit_code == 0
 
 
-async def test_an_unsteady_rate_is_waited_for() -> None:
+async def test_an_unsteady_rate_is_waited_for():
     host = await warmed(SimulatedHost())
     host.due.append((host.clock + 0.5, lambda: setattr(host, "write_s", 0.1)))
     host.due.append((host.clock + 2.5, lambda: setattr(host, "write_s", 0.02)))
@@ -254,7 +252,7 @@ async def test_an_unsteady_rate_is_waited_for() -> None:
 
 
 @pytest.mark.parametrize("after", [0.5, 4.3, 5.5])
-async def test_a_stop_ends_it_soon_and_brings_the_node_back(after: float) -> None:
+async def test_a_stop_ends_it_soon_and_brings_the_node_back(after):
     host = await warmed(SimulatedHost(outage_s=2.0))
     host.due.append((host.clock + after, lambda: setattr(host, "stop", True)))
     ended = await run_rounds(host, PLAN)
@@ -266,10 +264,10 @@ async def test_a_stop_ends_it_soon_and_brings_the_node_back(after: float) -> Non
 
 
 @pytest.mark.parametrize("after", [3.5, 5.0])
-async def test_the_node_is_brought_back_after_any_error(after: float) -> None:
+async def test_the_node_is_brought_back_after_any_error(after):
     host = await warmed(SimulatedHost(outage_s=3.0))
 
-    def breaks() -> None:
+    def breaks():
         raise RuntimeError("broken")
 
     host.due.append((host.clock + after, breaks))
@@ -281,16 +279,16 @@ async def test_the_node_is_brought_back_after_any_error(after: float) -> None:
 
 
 @pytest.mark.parametrize(("outage", "every", "judged"), [(1.0, 0.2, True), (1.0, 0.9, False), (4.0, 1.4, False)])
-async def test_with_too_few_writes_in_the_outage_it_is_not_judged(outage: float, every: float, judged: bool) -> None:
+async def test_with_too_few_writes_in_the_outage_it_is_not_judged(outage, every, judged):
     """The users write often enough before, and hang in the outage."""
 
     class Hanging(SimulatedHost):
-        async def cause(self, kind: FaultKind, node: str) -> Fault:
+        async def cause(self, kind, node):
             self.write_s = every
             self.due.append((self.clock + outage + 1.0, self._hang_no_more))
             return await super().cause(kind, node)
 
-        def _hang_no_more(self) -> None:
+        def _hang_no_more(self):
             self.write_s = 0.02
 
     host = await warmed(Hanging(outage_s=outage))
@@ -303,7 +301,7 @@ async def test_with_too_few_writes_in_the_outage_it_is_not_judged(outage: float,
 # The verdict
 
 
-def measured(gap: float | None, judged: bool = True) -> DrillRound:
+def measured(gap, judged=True):
     fault = Fault(FaultKind.KILL, NODES[0], 1.0)
     election = Election(
         1.0, fault, NODES[0], NODES[1], 1, 2, 1, 0.1, 0.5, 0.5, 0.6, 0.6, 0.7, gap, 0.1, 0.1
@@ -343,13 +341,13 @@ NOTHING = Verification(unknown=5, note="nothing to judge: no write was acknowled
     ],
 )
 def test_the_verdict(
-    rounds: list[DrillRound],
-    verification: Verification | None,
-    plan: DrillPlan,
-    more: dict[str, object],
-    code: int,
-    words: str,
-) -> None:
+    rounds,
+    verification,
+    plan,
+    more,
+    code,
+    words,
+):
     verdict, reasons = drill_verdict(rounds, verification, plan, **more)  # type: ignore[arg-type]
     assert exit_code_of(reasons) == code
     assert words in verdict

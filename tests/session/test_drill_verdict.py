@@ -1,7 +1,5 @@
 """What a generator that was the limit does to a drill's verdict."""
 
-from __future__ import annotations
-
 import pytest
 
 from confman_tui.core import errors
@@ -22,7 +20,7 @@ from tests.support import result_samples
         (errors.EXIT_OK, False, errors.EXIT_OK, State.MARKED),
     ],
 )
-def test_a_drill_says_it_in_its_verdict(code: int, strict: bool, expected: int, state: State) -> None:
+def test_a_drill_says_it_in_its_verdict(code, strict, expected, state):
     bound = GeneratorBound(4, "the load's loop was up to 45 ms late", "fewer users")
     before = (errors.ExitReason(code, "drill: something"),) if code else ()
     ended = DrillEnded((), None, "5 rounds, nothing lost", before)

@@ -1,7 +1,5 @@
 """A spurious election names what strained its nodes, once their metrics show it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.cluster.elections import ElectionCause
@@ -15,13 +13,13 @@ SPURIOUS = result_samples.election(fault=None, cause=ElectionCause.SPURIOUS, evi
 STOOD = SPURIOUS.origin + 1.2
 
 
-def did(node: str, since: float, until: float, heartbeats: Durations, deleted_bytes: int = 0) -> NodeScrape:
+def did(node, since, until, heartbeats, deleted_bytes=0):
     """A node's metrics of the time around the election."""
     activity = NodeActivity(STOOD + since, STOOD + until, heartbeats=heartbeats, deleted_bytes=deleted_bytes)
     return NodeScrape(node, STOOD + until, activity=activity)
 
 
-def test_the_spike_is_named_once_the_metrics_of_that_time_are_there() -> None:
+def test_the_spike_is_named_once_the_metrics_of_that_time_are_there():
     metrics = MetricsHistory()
     strain = ElectionStrain(metrics)
     metrics.add(did(OLD, -6.0, -1.0, Durations(20, 60.0, 2.5, 5.0)))
@@ -38,7 +36,7 @@ def test_the_spike_is_named_once_the_metrics_of_that_time_are_there() -> None:
     assert strain.explained(SPURIOUS) == late, "measured again, with its recovery"
 
 
-def test_a_round_that_was_given_up_shows_in_the_answer_that_it_waited_for() -> None:
+def test_a_round_that_was_given_up_shows_in_the_answer_that_it_waited_for():
     """As reported by a real leader that stepped down because its only live follower was late."""
     metrics = MetricsHistory()
     activity = NodeActivity(STOOD - 1.7, STOOD + 0.1, appends=Durations(1, 1509.0, 1509.0, 1509.0), to_follower=1)
@@ -48,7 +46,7 @@ def test_a_round_that_was_given_up_shows_in_the_answer_that_it_waited_for() -> N
     assert {ElectionStrain(metrics).explained(one).evidence for one in (SPURIOUS, again)} == {words}
 
 
-def test_without_strain_or_metrics_nothing_is_added() -> None:
+def test_without_strain_or_metrics_nothing_is_added():
     metrics = MetricsHistory()
     strain = ElectionStrain(metrics)
     gone = result_samples.election(fault=None, cause=ElectionCause.NODE_GONE)

@@ -1,10 +1,8 @@
 """Events as lines of JSON, and back."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import fields, is_dataclass, replace
-from typing import Any, get_args
+from typing import get_args
 
 import msgspec
 import pytest
@@ -18,14 +16,14 @@ from tests.support.screen_story import START, drill, election_run, sample, satur
 CODEC = EventCodec()
 
 
-def back(event: Event) -> Event:
+def back(event):
     """The event after it was a line."""
     at, name, held = CODEC.split(CODEC.encode(START, event))
     assert at == START
     return CODEC.decode(name, held)
 
 
-def same(one: Any, other: Any) -> bool:
+def same(one, other):
     """Equal, and of the same types all the way down: tuples are no lists, keys of mappings no texts."""
     if isinstance(one, Mapping):
         return set(one) == set(other) and all(same(one[key], other[key]) for key in one)
@@ -37,14 +35,14 @@ def same(one: Any, other: Any) -> bool:
     return type(one) is type(other) and one == other
 
 
-def test_every_event_is_known() -> None:
+def test_every_event_is_known():
     assert set(EVENT_TYPES.values()) == set(get_args(Event))
     assert len(EVENT_TYPES) == len(get_args(Event))
 
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("kind", get_args(Event), ids=lambda kind: kind.__name__)
-def test_every_event_comes_back(kind: type[Event]) -> None:
+def test_every_event_comes_back(kind):
     """Whatever its fields hold; an event or a field whose type the codec does not know fails here."""
     for seed in range(25):
         event = AnyValue(seed).of(kind)
@@ -53,13 +51,13 @@ def test_every_event_comes_back(kind: type[Event]) -> None:
         assert same(event, read)
 
 
-def test_the_stories_come_back() -> None:
+def test_the_stories_come_back():
     events = [event for _, event in (*election_run(START), *saturated_run(START), *stall(START))]
     for event in (*events, *drill(START, 4)):
         assert same(event, back(event))
 
 
-def test_the_latencies_of_a_second_give_the_same_histogram() -> None:
+def test_the_latencies_of_a_second_give_the_same_histogram():
     whole = sample(START, 900)
     read = back(SampleRecorded("write-10u", whole, None, 6))
     assert isinstance(read, SampleRecorded)
@@ -68,12 +66,12 @@ def test_the_latencies_of_a_second_give_the_same_histogram() -> None:
     assert all(isinstance(key, int) for key in read.sample.latencies)
 
 
-def test_half_a_character_from_a_node_is_replaced() -> None:
+def test_half_a_character_from_a_node_is_replaced():
     event = NoticeGiven(Level.WARNING, "node said \ud800!", START)
     assert back(event) == replace(event, text="node said ?!")
 
 
-def test_fields_of_later_versions_are_ignored_and_missing_ones_have_their_default() -> None:
+def test_fields_of_later_versions_are_ignored_and_missing_ones_have_their_default():
     event = NoticeGiven(Level.INFO, "hello", START)
     document = msgspec.json.decode(CODEC.encode(START, event))
     document[2]["colour"] = "green"
@@ -85,12 +83,12 @@ def test_fields_of_later_versions_are_ignored_and_missing_ones_have_their_defaul
 @pytest.mark.parametrize(
     "line", [b"", b"{", b"[]", b'[1.0,"NoticeGiven"]', b'["now","NoticeGiven",{}]', b"[" * 5000, b"\xff\xfe"]
 )
-def test_a_damaged_line_is_an_error_of_its_own(line: bytes) -> None:
+def test_a_damaged_line_is_an_error_of_its_own(line):
     with pytest.raises(EventLineError):
         CODEC.split(line)
 
 
-def test_unknown_and_malformed_events_are_distinguished() -> None:
+def test_unknown_and_malformed_events_are_distinguished():
     with pytest.raises(UnknownEventError):
         CODEC.decode("MoonRose", b"{}")
     with pytest.raises(EventLineError):

@@ -1,7 +1,5 @@
 """A run's events as a file: written beside the run, read after a kill, however damaged."""
 
-from __future__ import annotations
-
 import gzip
 import signal
 import subprocess
@@ -18,14 +16,14 @@ from confman_tui.session import event_file
 from confman_tui.session.event_codec import EventCodec
 from confman_tui.session.event_file import EventsWriter
 from confman_tui.session.event_reader import EventsReader
-from confman_tui.session.events import Event, Level, NoticeGiven
+from confman_tui.session.events import Level, NoticeGiven
 from tests.support.screen_story import START, election_run
 from tests.support.waiting import wait_for
 
 STORY = list(election_run(START))
 
 
-def write(path: Path, events: list[tuple[float, Event]] = STORY) -> Path:
+def write(path, events=STORY):
     """The file of these events."""
     writer = EventsWriter(path, START)
     for at, event in events:
@@ -36,24 +34,24 @@ def write(path: Path, events: list[tuple[float, Event]] = STORY) -> Path:
     return path
 
 
-def notice(number: int) -> tuple[float, Event]:
+def notice(number):
     """One of many events."""
     return START + number, NoticeGiven(Level.INFO, f"notice {number} " + "x" * (number % 50), START + number)
 
 
-def packed(lines: list[bytes], header: bytes = b'{"confman_tui_events":1}') -> bytes:
+def packed(lines, header=b'{"confman_tui_events":1}'):
     """A file of these lines."""
     return gzip.compress(b"".join(line + b"\n" for line in (header, *lines)), mtime=0)
 
 
-def test_written_data_is_read_back(tmp_path: Path) -> None:
+def test_written_data_is_read_back(tmp_path):
     reader = EventsReader(write(tmp_path / "events.ndjson.gz"))
     assert list(reader) == STORY
     assert list(reader) == STORY, "and again"
     assert (reader.started, reader.version, reader.newer, reader.remark) == (START, 1, False, "")
 
 
-def test_gzip_reads_it_too_a_line_an_event(tmp_path: Path) -> None:
+def test_gzip_reads_it_too_a_line_an_event(tmp_path):
     text = gzip.decompress(write(tmp_path / "events.ndjson.gz").read_bytes())
     lines = text.splitlines()
     assert len(lines) == len(STORY) + 1
@@ -61,7 +59,7 @@ def test_gzip_reads_it_too_a_line_an_event(tmp_path: Path) -> None:
     assert msgspec.json.decode(lines[1])[1] == type(STORY[0][1]).__name__
 
 
-def test_it_is_read_after_a_kill(tmp_path: Path) -> None:
+def test_it_is_read_after_a_kill(tmp_path):
     """The program is killed with SIGKILL while it writes: what was written a second before is there."""
     path = tmp_path / "events.ndjson.gz"
     script = (
@@ -89,7 +87,7 @@ def test_it_is_read_after_a_kill(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("share", [0.05, 0.3, 0.7, 0.999])
-def test_a_file_that_is_cut_off_is_read_so_far(tmp_path: Path, share: float) -> None:
+def test_a_file_that_is_cut_off_is_read_so_far(tmp_path, share):
     path = write(tmp_path / "events.ndjson.gz", [notice(number) for number in range(2000)])
     whole = path.read_bytes()
     path.write_bytes(whole[: int(len(whole) * share)])
@@ -101,13 +99,13 @@ def test_a_file_that_is_cut_off_is_read_so_far(tmp_path: Path, share: float) -> 
     assert found == [notice(number) for number in range(len(found))]
 
 
-def test_damage_costs_the_rest_of_its_member_and_is_counted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_damage_costs_the_rest_of_its_member_and_is_counted(tmp_path, monkeypatch):
     monkeypatch.setattr(event_file, "MEMBER_FLUSHES", 1)
     monkeypatch.setattr(event_file, "FLUSH_S", 0.02)
     path = tmp_path / "events.ndjson.gz"
     writer = EventsWriter(path)
 
-    def larger(than: int) -> bool:
+    def larger(than):
         return path.stat().st_size > than
 
     for number in range(3000):
@@ -130,7 +128,7 @@ def test_damage_costs_the_rest_of_its_member_and_is_counted(tmp_path: Path, monk
     assert {0, 2999} <= found < set(range(3000))
 
 
-def test_damaged_and_unknown_lines_are_skipped_and_counted(tmp_path: Path) -> None:
+def test_damaged_and_unknown_lines_are_skipped_and_counted(tmp_path):
     codec = EventCodec()
     good = [codec.encode(*notice(number)) for number in range(3)]
     strange = [
@@ -147,14 +145,14 @@ def test_damaged_and_unknown_lines_are_skipped_and_counted(tmp_path: Path) -> No
     )
 
 
-def test_times_never_go_back(tmp_path: Path) -> None:
+def test_times_never_go_back(tmp_path):
     codec = EventCodec()
     path = tmp_path / "events.ndjson.gz"
     path.write_bytes(packed([codec.encode(at, notice(0)[1]) for at in (5.0, 3.0, 7.0)]))
     assert [at for at, _ in EventsReader(path)] == [5.0, 5.0, 7.0]
 
 
-def test_a_newer_version_is_reported_and_read_as_far_as_possible(tmp_path: Path) -> None:
+def test_a_newer_version_is_reported_and_read_as_far_as_possible(tmp_path):
     path = tmp_path / "events.ndjson.gz"
     path.write_bytes(packed([EventCodec().encode(*notice(0))], b'{"confman_tui_events":2,"started":5,"colour":1}'))
     reader = EventsReader(path)
@@ -168,14 +166,14 @@ def test_a_newer_version_is_reported_and_read_as_far_as_possible(tmp_path: Path)
     [b"", b"hello", packed([], b"[]"), packed([], b'{"a":1}'), packed([], b"\xff"), gzip.compress(b"", mtime=0)[:9]],
     ids=["empty", "text", "a list", "another object", "no text", "a cut head"],
 )
-def test_other_files_are_refused(tmp_path: Path, content: bytes) -> None:
+def test_other_files_are_refused(tmp_path, content):
     path = tmp_path / "events.ndjson.gz"
     path.write_bytes(content)
     with pytest.raises(ResultsError, match="is no file of events, or its beginning is damaged"):
         EventsReader(path)
 
 
-def test_a_missing_file_and_a_huge_one_are_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_file_and_a_huge_one_are_named(tmp_path, monkeypatch):
     with pytest.raises(ResultsError, match=r"gone\.gz is missing"):
         EventsReader(tmp_path / "gone.gz")
     path = write(tmp_path / "events.ndjson.gz")
@@ -184,7 +182,7 @@ def test_a_missing_file_and_a_huge_one_are_named(tmp_path: Path, monkeypatch: py
         EventsReader(path)
 
 
-def test_a_bomb_is_cut(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_bomb_is_cut(tmp_path, monkeypatch):
     """Neither endless lines nor endless data fill the memory."""
     monkeypatch.setattr(event_lines, "MOST_LINE_BYTES", 10_000)
     monkeypatch.setattr(event_lines, "MOST_PLAIN_BYTES", 8_000_000)
@@ -198,7 +196,7 @@ def test_a_bomb_is_cut(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert "more than is read" in reader.remark
 
 
-def test_a_full_disk_is_reported_once_and_the_run_goes_on(tmp_path: Path) -> None:
+def test_a_full_disk_is_reported_once_and_the_run_goes_on(tmp_path):
     """Linux's /dev/full takes nothing."""
     if not Path("/dev/full").exists():
         pytest.skip("no /dev/full here")
@@ -213,6 +211,6 @@ def test_a_full_disk_is_reported_once_and_the_run_goes_on(tmp_path: Path) -> Non
     assert writer.lost >= 4
 
 
-def test_a_file_that_can_not_be_created_is_reported(tmp_path: Path) -> None:
+def test_a_file_that_can_not_be_created_is_reported(tmp_path):
     with pytest.raises(ResultsError, match="can't be written: no such file"):
         EventsWriter(tmp_path / "no folder" / "events.ndjson.gz")

@@ -1,22 +1,19 @@
 """The words of events, as both front ends show them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.elections import Election, ElectionCause, Fault, FaultKind
+from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.cluster.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.saturation import GeneratorBound
-from confman_tui.session.event_text import EventLine, Topic, line_of
+from confman_tui.session.event_text import Topic, line_of
 from confman_tui.session.events import (
     DeferredRunDropped,
     DrillRound,
     DrillRoundEnded,
     ElectionMeasured,
-    Event,
     FactObserved,
     FaultCaused,
     GeneratorLimitReached,
@@ -39,11 +36,11 @@ LOST = Fact(FactKind.LEADER_LOST, 100.0, NODES[0], 6, "connection refused")
 VERIFIED = Verification(acknowledged=640, refused=49, unknown=1, checked=690)
 
 
-def port(node: str | None) -> str:
+def port(node):
     return "?" if node is None else f":{node.rpartition(':')[2]}"
 
 
-def line(event: Event, *known: float) -> EventLine:
+def line(event, *known):
     found = line_of(event, port, known, 160.0)
     assert found is not None
     return found
@@ -88,16 +85,16 @@ def line(event: Event, *known: float) -> EventLine:
         (VerificationEnded("drill", Verification()), "drill not verified: no acknowledged write to check"),
     ],
 )
-def test_the_words_of_an_event(event: Event, text: str) -> None:
+def test_the_words_of_an_event(event, text):
     assert line(event).text == text
 
 
-def test_events_without_news_have_no_line() -> None:
+def test_events_without_news_have_no_line():
     assert line_of(LeftoversFound(()), port, (), 160.0) is None
     assert line_of(screen_story.acknowledgements(100.0, 20), port, (), 160.0) is None
 
 
-def test_a_result_states_the_reasons_against_its_figures() -> None:
+def test_a_result_states_the_reasons_against_its_figures():
     outcome = result_samples.outcome(requests=100, failures=4, not_started=45)
     bound = GeneratorBound(5, "no core was free", "fewer users")
     ended = line(ScenarioEnded(result_samples.result(outcome=outcome, generator_bound=bound, note="INVALID: lost")))
@@ -106,12 +103,12 @@ def test_a_result_states_the_reasons_against_its_figures() -> None:
     assert ended.level is Level.WARNING
 
 
-def test_a_notice_that_is_more_than_news_is_a_problem() -> None:
+def test_a_notice_that_is_more_than_news_is_a_problem():
     assert line(NoticeGiven(Level.INFO, "hello", 1.0)).topic is Topic.RUNS
     assert line(NoticeGiven(Level.WARNING, "hello", 1.0)).topic is Topic.PROBLEMS
 
 
-def test_an_election_that_has_a_line_gets_another_about_its_recovery_only() -> None:
+def test_an_election_that_has_a_line_gets_another_about_its_recovery_only():
     election = measured()
     assert line(ElectionMeasured(election)).text.startswith(":6200 elected in term 7 after 1.50 s; ")
     assert line(ElectionMeasured(election), election.origin).text == "back at 90 % after 2.40 s"
@@ -119,21 +116,21 @@ def test_an_election_that_has_a_line_gets_another_about_its_recovery_only() -> N
     assert line(ElectionMeasured(replace(election, new_leader=None))).text.startswith("election without a winner")
 
 
-def test_a_returned_leader_is_described_as_the_former_leader() -> None:
+def test_a_returned_leader_is_described_as_the_former_leader():
     fact = Fact(FactKind.FORMER_LEADER, 1.0, NODES[0], 3, "names itself")
     assert line(FactObserved(fact)).text == ":6100 was leader, not yet a follower (names itself)"
 
 
-def test_a_stall_without_an_election_is_described_as_a_stall() -> None:
+def test_a_stall_without_an_election_is_described_as_a_stall():
     stall = replace(measured(), new_leader=NODES[1], old_leader=NODES[1], term_before=1, term_after=1)
     assert line(ElectionMeasured(stall)).text.startswith(":6200 leads again, still in term 1 after 1.50 s")
 
 
-def measured() -> Election:
+def measured():
     return screen_story.election(Fault(FaultKind.PAUSE, NODES[0], 150.3), 100.0)
 
 
-def test_an_election_without_an_injected_fault_states_its_cause() -> None:
+def test_an_election_without_an_injected_fault_states_its_cause():
     spurious = replace(measured(), fault=None, cause=ElectionCause.SPURIOUS, evidence="it answered all 12 polls")
     warned = line(ElectionMeasured(spurious))
     assert warned.text.endswith("; spurious: it answered all 12 polls")
@@ -143,7 +140,7 @@ def test_an_election_without_an_injected_fault_states_its_cause() -> None:
     assert unknown.level is Level.INFO
 
 
-def test_a_return_has_a_line_for_its_steps_and_one_for_what_it_cost() -> None:
+def test_a_return_has_a_line_for_its_steps_and_one_for_what_it_cost():
     found = result_samples.node_return()
     steps = line(ReturnMeasured(replace(found, over=False)))
     assert steps.text == "return of :6100: answers after 0.02 s, follows after 0.05 s, caught up after 0.11 s"
@@ -156,7 +153,7 @@ def test_a_return_has_a_line_for_its_steps_and_one_for_what_it_cost() -> None:
     assert (away.text, away.level) == ("return of :6100: answers after 0.02 s, does not follow", Level.WARNING)
 
 
-def test_a_verification_names_the_nodes_that_it_leaves_out() -> None:
+def test_a_verification_names_the_nodes_that_it_leaves_out():
     note = "judged without :6300 (not ready for 30 s)"
     verified = replace(VERIFIED, note=note, without=(UnreadNode(NODES[2], "not ready for 30 s"),))
     said = line(VerificationEnded("drill", verified))
@@ -167,7 +164,7 @@ def test_a_verification_names_the_nodes_that_it_leaves_out() -> None:
     assert lost.topic is Topic.PROBLEMS
 
 
-def test_a_round_says_when_its_node_was_back_or_why_not() -> None:
+def test_a_round_says_when_its_node_was_back_or_why_not():
     fault = Fault(FaultKind.PAUSE, NODES[0], 150.3)
     ended = DrillRound(1, 3, fault, True, "", measured(), return_s=33.1)
     assert line(DrillRoundEnded(ended)).text == "drill round 1 of 3: 1.62 s without writes, back after 33.1 s"

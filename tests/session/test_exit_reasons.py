@@ -1,7 +1,5 @@
 """The exit code follows from all events, and every reason is reported."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -10,7 +8,7 @@ from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core import errors
 from confman_tui.core.errors import EXIT_CODES, EXIT_ORDER, ExitReason, exit_code_of
 from confman_tui.load.saturation import GeneratorBound
-from confman_tui.results.model import DrillEnded, ScenarioResult
+from confman_tui.results.model import DrillEnded
 from confman_tui.session.events import Level, NoticeGiven, ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons
 from tests.support import result_samples
@@ -26,7 +24,7 @@ LIMITED = result_samples.result(
 )
 
 
-def after(*results: ScenarioResult, strict: bool = False) -> ExitReasons:
+def after(*results, strict=False):
     """The reasons after these runs."""
     reasons = ExitReasons()
     for result in results:
@@ -50,11 +48,11 @@ def after(*results: ScenarioResult, strict: bool = False) -> ExitReasons:
         ((replace(GOOD, verification=replace(STOPPED, lost=1)),), False, 5),
     ],
 )
-def test_the_first_of_the_order_that_applies(results: tuple[ScenarioResult, ...], strict: bool, code: int) -> None:
+def test_the_first_of_the_order_that_applies(results, strict, code):
     assert after(*results, strict=strict).code == code
 
 
-def test_the_order_holds_each_code_once_and_the_worst_first() -> None:
+def test_the_order_holds_each_code_once_and_the_worst_first():
     agreed = (70, 130, 5, 10, 12, 7, 11, 4, 9, 8, 6, 1, 13)
     assert sorted(EXIT_ORDER) == sorted({*EXIT_CODES, *agreed} - {0})
     assert [code for code in EXIT_ORDER if code in agreed] == list(agreed)
@@ -82,14 +80,14 @@ def test_the_order_holds_each_code_once_and_the_worst_first() -> None:
         (replace(KEPT, not_caught_up=1, diverged=1, note="1 acknowledged writes differ there"), 5),
     ],
 )
-def test_writes_that_could_not_be_judged(verification: Verification, code: int) -> None:
+def test_writes_that_could_not_be_judged(verification, code):
     reasons = ExitReasons()
     reasons.take(ScenarioEnded(replace(GOOD, verification=verification)))
     assert reasons.code == code
     assert verification.note in "".join(reasons.lines()) or code == 0
 
 
-def test_all_reasons_are_printed_once_the_deciding_one_first() -> None:
+def test_all_reasons_are_printed_once_the_deciding_one_first():
     reasons = after(replace(FAILED, verification=STOPPED), FAILED)
     reasons.take(NoticeGiven(Level.ERROR, "small-x_summary.json can't be written: the disk is full", 1.0, 12))
     reasons.take(DrillEnded((), None, "broken", (ExitReason(4, "drill: the limit was broken"),)))
@@ -102,7 +100,7 @@ def test_all_reasons_are_printed_once_the_deciding_one_first() -> None:
     ]
 
 
-def test_a_reason_that_was_printed_is_not_repeated() -> None:
+def test_a_reason_that_was_printed_is_not_repeated():
     reasons = ExitReasons()
     assert reasons.lines() == []
     reasons.add(errors.EXIT_INTERRUPTED, "interrupted", printed=True)

@@ -1,10 +1,7 @@
 """A schedule is done at its offsets, undone at its times, and all of it at the end. The nodes are recorders; who may be
 hurt is decided by the real injector, and time is a value."""
 
-from __future__ import annotations
-
 import asyncio
-from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.cluster.elections import Fault, FaultKind
@@ -22,7 +19,7 @@ BEGAN = 1000.0
 class Host:
     """Implements `FaultHost`. A leader that is taken away is followed by the next node that is there."""
 
-    def __init__(self, *, undoable_kill: bool = True) -> None:
+    def __init__(self, *, undoable_kill=True):
         self.time = BEGAN - 0.3
         self.control = Nodes()
         means = FaultMeans(demo=True) if undoable_kill else FaultMeans(signals=True)
@@ -32,41 +29,41 @@ class Host:
         self.done: list[tuple[float, FaultKind, str, float | None]] = []
 
     @property
-    def view(self) -> ClusterView:
+    def view(self):
         live = self.control.live()
         nodes = tuple(NodeView(node, NodeState.FOLLOWER if node in live else NodeState.SILENT) for node in NODES)
         return ClusterView(self.time, nodes, next((node for node in live if node not in self.control.cut), None), 1)
 
     @property
-    def began(self) -> float | None:
+    def began(self):
         return BEGAN if self.time >= BEGAN else None
 
-    def now(self) -> float:
+    def now(self):
         return self.time
 
-    async def sleep(self, seconds: float) -> None:
+    async def sleep(self, seconds):
         self.time += seconds
         await asyncio.sleep(0)
 
-    async def expect(self, kind: FaultKind, target: str, nodes: Sequence[str]) -> None:
+    async def expect(self, kind, target, nodes):
         self.expected.append((round(self.time - BEGAN, 3), kind, target))
 
-    def cause(self, kind: FaultKind, node: str, amount: float | None) -> Fault:
+    def cause(self, kind, node, amount):
         fault = self.injector.cause(kind, node, BY_SCHEDULE, amount)
         self.done.append((round(self.time - BEGAN, 3), kind, node, amount))
         return fault
 
-    def standing(self) -> tuple[Fault, ...]:
+    def standing(self):
         return self.injector.standing()
 
-    def name(self, node: str) -> str:
+    def name(self, node):
         return node
 
-    def report(self, text: str) -> None:
+    def report(self, text):
         self.notices.append(text)
 
 
-def conducted(text: str, host: Host) -> tuple[FaultConductor, RunFaults]:
+def conducted(text, host):
     schedule = parse(text)
     assert isinstance(schedule, tuple)
     faults = RunFaults(schedule)
@@ -80,7 +77,7 @@ KILL, PAUSE, RESUME, RESTART = FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESUME
 HEAL, SLOW, MUTE = FaultKind.HEAL, FaultKind.SLOW, FaultKind.MUTE
 
 
-def test_each_at_its_offset_the_watch_before_it_and_undone_in_time() -> None:
+def test_each_at_its_offset_the_watch_before_it_and_undone_in_time():
     host = Host()
     _, faults = conducted("kill leader @10s for 8s; pause leader @12s for 1s; slow node:3 by 150ms @0.5s for 2s", host)
     assert host.done == [
@@ -100,7 +97,7 @@ def test_each_at_its_offset_the_watch_before_it_and_undone_in_time() -> None:
     assert host.standing() == ()
 
 
-def test_a_majority_is_the_leader_and_followers_and_revive_brings_all_back() -> None:
+def test_a_majority_is_the_leader_and_followers_and_revive_brings_all_back():
     host = Host()
     conducted("pause majority @1s for 2s; kill node:2 @4s; mute node:3 @5s; revive node:3 @6s; revive all @7s", host)
     assert host.done == [
@@ -115,7 +112,7 @@ def test_a_majority_is_the_leader_and_followers_and_revive_brings_all_back() -> 
     ]
 
 
-def test_only_remaining_faults_are_undone_at_the_end() -> None:
+def test_only_remaining_faults_are_undone_at_the_end():
     host = Host()
     host.injector.cause(PAUSE, C)
     conductor, _ = conducted("kill node:1 @1s", host)
@@ -125,7 +122,7 @@ def test_only_remaining_faults_are_undone_at_the_end() -> None:
     assert [(fault.kind, fault.node) for fault in host.standing()] == [(PAUSE, C)]
 
 
-def test_an_impossible_fault_is_reported_and_the_others_are_still_caused() -> None:
+def test_an_impossible_fault_is_reported_and_the_others_are_still_caused():
     host = Host()
     _, faults = conducted("pause node:1 @1s; pause node:1 @2s for 1s; kill node:2 @3s; pause node:3 @4s", host)
     assert [(kind, node) for _, kind, node, _ in host.done] == [(PAUSE, A), (KILL, B)]
@@ -142,7 +139,7 @@ def test_an_impossible_fault_is_reported_and_the_others_are_still_caused() -> No
     assert all(one.not_done for one in missed)
 
 
-def test_without_a_leader_there_is_none_to_hurt() -> None:
+def test_without_a_leader_there_is_none_to_hurt():
     host = Host()
     host.control.cut = set(NODES)
     _, faults = conducted("pause leader @1s for 1s", host)
@@ -151,7 +148,7 @@ def test_without_a_leader_there_is_none_to_hurt() -> None:
     assert (missed.node, missed.not_done) == ("", "leader: no node leads at that moment")
 
 
-def test_recorded_faults_have_offsets_and_steps() -> None:
+def test_recorded_faults_have_offsets_and_steps():
     faults, at = RunFaults(parse("kill leader @2s")), BEGAN + 2.013  # type: ignore[arg-type]
     faults.began = BEGAN
     fault = Fault(KILL, A, at, BY_SCHEDULE)

@@ -15,7 +15,7 @@ Given = dict[str, str | bool | Sequence[str]]
 HEADLESS: Given = {"headless": True, "demo": True, "scenario": ("write-10u",)}
 
 
-def test_every_run_that_was_asked_for_must_be_long_enough() -> None:
+def test_every_run_that_was_asked_for_must_be_long_enough():
     check_faults(resolve("bench", {**HEADLESS, "faults": "kill leader @10s for 5s"}, {}).settings)
     shorter: list[Given] = [
         {"duration": "12"},
@@ -29,7 +29,7 @@ def test_every_run_that_was_asked_for_must_be_long_enough() -> None:
     check_faults(resolve("bench", {**HEADLESS, "faults": "kill leader @10s for 6s", "warmup": "1s"}, {}).settings)
 
 
-def test_another_cluster_than_the_demos_needs_more() -> None:
+def test_another_cluster_than_the_demos_needs_more():
     flags = {"nodes": "http://127.0.0.1:1,http://127.0.0.1:2,http://127.0.0.1:3", "host": "http://127.0.0.1:1"}
     wrong: list[tuple[str, Given, str]] = [
         ("pause leader @1s for 1s", {}, "needs --allow-faults"),
@@ -42,7 +42,7 @@ def test_another_cluster_than_the_demos_needs_more() -> None:
             check_faults(resolve("bench", {**flags, **more, "faults": faults}, {}).settings)
 
 
-def test_random_faults_fit_the_run_and_are_shown_with_their_seed() -> None:
+def test_random_faults_fit_the_run_and_are_shown_with_their_seed():
     settings = resolve("bench", {**HEADLESS, "faults": "random:3", "seed": "7"}, {}).settings
     drawn = faults_of_run(settings, nodes=3, demo=True, ends_s=15.0)
     assert drawn == faults_of_run(settings, nodes=3, demo=True, ends_s=15.0)

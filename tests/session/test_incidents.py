@@ -1,7 +1,5 @@
 """An election is reported from its first step on, not only when it is over."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any, cast
 
@@ -15,7 +13,7 @@ from confman_tui.systems import CONFMAN
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
 
 
-def test_each_step_of_an_election_in_progress_is_reported() -> None:
+def test_each_step_of_an_election_in_progress_is_reported():
     events: list[Event] = []
     book = SimpleNamespace(stream=WriteStream(), slow=())
     monitor = SimpleNamespace(nodes=NODES, book=book, metrics=MetricsHistory(), facts=CONFMAN.facts)

@@ -1,16 +1,12 @@
 """When a session reads refused writes once more, and where late phantoms are reported."""
 
-from __future__ import annotations
-
 import asyncio
 import csv
 import json
-from pathlib import Path
 
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import EXIT_LOST, EXIT_UNJUDGED
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.events import (
@@ -25,7 +21,6 @@ from confman_tui.session.series import run_series
 from confman_tui.session.session import Session
 from tests.support.lying_servers import LyingCluster, Whole, WritesOfTheRun
 from tests.support.session_events import RecordedEvents, settings_for
-from tests.support.three_servers import Trio
 
 pytestmark = pytest.mark.heavy
 
@@ -36,12 +31,12 @@ REFUSED_AT = 2
 class Refuses:
     """Refuses one write of the run, which is nowhere then. ``hide``: it is there once its namespace was read back."""
 
-    def __init__(self, *, hide: bool) -> None:
+    def __init__(self, *, hide):
         self._hide = hide
         self._writes = WritesOfTheRun()
         self.refused: list[tuple[tuple[str, str], str]] = []
 
-    def __call__(self, trio: Trio, number: int, namespace: str, key: str, value: str) -> str | None:
+    def __call__(self, trio, number, namespace, key, value):
         if not self._writes.takes(namespace, key) or self._writes.count != REFUSED_AT:
             return None
         assert isinstance(trio, Whole)
@@ -53,7 +48,7 @@ class Refuses:
         return "refuse"
 
 
-async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tmp_path: Path) -> None:
+async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tmp_path):
     """Two runs on the seeded data each: what the first left is removed before the second."""
     rule, recorded = Refuses(hide=True), RecordedEvents()
     with LyingCluster(rule) as cluster:
@@ -89,7 +84,7 @@ async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tm
     assert len(recorded.of(LateWritesFound)) == 1, "reported once"
 
 
-async def test_the_end_waits_as_long_as_was_asked_for_unless_the_program_is_to_end_now(tmp_path: Path) -> None:
+async def test_the_end_waits_as_long_as_was_asked_for_unless_the_program_is_to_end_now(tmp_path):
     rule, recorded = Refuses(hide=False), RecordedEvents()
     with LyingCluster(rule) as cluster:
         flags = (("duration", "400ms"), ("late", "1h"))
@@ -116,7 +111,7 @@ async def test_the_end_waits_as_long_as_was_asked_for_unless_the_program_is_to_e
     assert Phase.CLEANING in phases, "the data goes all the same"
 
 
-async def test_the_writes_of_an_interrupted_run_are_not_judged(tmp_path: Path) -> None:
+async def test_the_writes_of_an_interrupted_run_are_not_judged(tmp_path):
     recorded = RecordedEvents()
     with LyingCluster(lambda *_: None) as cluster:
         session = Session(settings_for(cluster.nodes, tmp_path, ("duration", "60s")), recorded, make_demo)
@@ -137,5 +132,5 @@ async def test_the_writes_of_an_interrupted_run_are_not_judged(tmp_path: Path) -
     assert line.startswith("exit code 11: write-1u: acknowledged writes could not be judged: ")
 
 
-def len_of(verified: Verification) -> int:
+def len_of(verified):
     return verified.acknowledged + verified.refused + verified.unknown

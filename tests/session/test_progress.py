@@ -1,7 +1,5 @@
 """The rate of a progress, and the time that is left."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest
@@ -12,13 +10,13 @@ from confman_tui.session.events import Event, Phase, ProgressMade
 
 
 @pytest.fixture
-def clock(monkeypatch: pytest.MonkeyPatch) -> list[float]:
+def clock(monkeypatch):
     at = [100.0]
     monkeypatch.setattr(dataset, "time", SimpleNamespace(monotonic=lambda: at[0]))
     return at
 
 
-def test_the_time_left_is_given_once_the_rate_is_known(clock: list[float]) -> None:
+def test_the_time_left_is_given_once_the_rate_is_known(clock):
     events: list[Event] = []
     progress = Progress(Phase.SEEDING, events.append)
     progress(0, 100)

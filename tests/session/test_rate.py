@@ -1,12 +1,9 @@
 """The rate of a run, changed while it goes on by the session as the screen does it: in events, files and result."""
 
-from __future__ import annotations
-
 import asyncio
 import csv
 import json
 from itertools import pairwise
-from pathlib import Path
 
 import pytest
 
@@ -15,20 +12,20 @@ from confman_tui.session import changes
 from confman_tui.session.events import Level, NoticeGiven, RateChanged, SampleRecorded, ScenarioStarted
 from confman_tui.session.series import run_series
 from confman_tui.session.session import Session
-from confman_tui.settings import Settings, resolve
+from confman_tui.settings import resolve
 from tests.support.confman_server import Server
 from tests.support.session_events import RecordedEvents
 
 pytestmark = pytest.mark.heavy
 
 
-def settings_for(url: str, home: Path, **flags: str) -> Settings:
+def settings_for(url, home, **flags):
     """A short run of readers against one node."""
     said = {"nodes": url, "output-dir": str(home / "results"), "probe": "0", "duration": "2s", **flags}
     return resolve("bench", said, {}).settings
 
 
-async def test_the_rate_changes_while_it_runs_and_all_of_them_say_so(tmp_path: Path) -> None:
+async def test_the_rate_changes_while_it_runs_and_all_of_them_say_so(tmp_path):
     recorded = RecordedEvents()
     with Server() as server:
         session = Session(settings_for(server.url, tmp_path, rate="100"), recorded, make_demo, interactive=True)
@@ -68,7 +65,7 @@ async def test_the_rate_changes_while_it_runs_and_all_of_them_say_so(tmp_path: P
     assert 206 < result.outcome.requests + result.outcome.not_started < due + 6
 
 
-async def test_the_rate_stops_at_its_limits(tmp_path: Path) -> None:
+async def test_the_rate_stops_at_its_limits(tmp_path):
     recorded = RecordedEvents()
     with Server() as server:
         session = Session(

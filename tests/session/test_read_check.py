@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -29,7 +28,7 @@ A, B = "http://127.0.0.1:6100", "http://127.0.0.1:6200"
 class Registers:
     """Stands for the monitor: takes what it is asked for, and gives the operations of a test."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.run_ids: list[str] = []
         self.stopped = 0
         self.view = ClusterView(1.0, (NodeView(A, NodeState.LEADER), NodeView(B, NodeState.NOT_READY)), A, 1)
@@ -39,27 +38,27 @@ class Registers:
     def observer(self):
         return self
 
-    def start_registers(self, run_id: str) -> None:
+    def start_registers(self, run_id):
         self.run_ids.append(run_id)
 
-    async def stop_registers(self) -> None:
+    async def stop_registers(self):
         self.stopped += 1
 
-    def drop_registers(self) -> None:
+    def drop_registers(self):
         self.stopped += 1
 
 
-def check_of(flags: dict[str, str], faults: tuple[Fault, ...] = ()) -> tuple[ReadCheck, Registers, list[Event]]:
+def check_of(flags, faults=()):
     settings = resolve("bench", flags, {}, None, None).settings
     registers, events = Registers(), list[Event]()
     return ReadCheck(settings, registers, lambda: faults, events.append, lambda: 50.0), registers, events  # type: ignore[arg-type]
 
 
-def write(value: int, start: float) -> RegisterWrite:
+def write(value, start):
     return RegisterWrite("r", value, start, start + 0.1, A, WriteOutcome.ACKNOWLEDGED)
 
 
-def read(value: int, start: float, outcome: ReadOutcome = ReadOutcome.OK) -> RegisterRead:
+def read(value, start, outcome=ReadOutcome.OK):
     return RegisterRead("r", B, B, start, start + 0.01, outcome, value)
 
 
@@ -76,9 +75,7 @@ STALE: list[Operation] = [write(1, 1.0), write(2, 2.0), read(2, 2.5), read(1, 3.
         ({"check-reads": "strict"}, "mixed-10u", True),
     ],
 )
-async def test_reads_are_checked_in_drills_and_where_it_is_asked_for(
-    flags: dict[str, str], scenario: str, wanted: bool
-) -> None:
+async def test_reads_are_checked_in_drills_and_where_it_is_asked_for(flags, scenario, wanted):
     check, registers, events = check_of(flags)
     check.begin(scenario)
     assert len(registers.run_ids) == wanted
@@ -87,7 +84,7 @@ async def test_reads_are_checked_in_drills_and_where_it_is_asked_for(
     assert len(events) == wanted
 
 
-async def test_a_stale_read_is_shown_at_once_and_judged_at_the_end() -> None:
+async def test_a_stale_read_is_shown_at_once_and_judged_at_the_end():
     fault = Fault(FaultKind.PAUSE, A, 2.2)
     check, registers, events = check_of({"check-reads": "strict"}, (fault,))
     check.begin("write-10u")
@@ -112,7 +109,7 @@ async def test_a_stale_read_is_shown_at_once_and_judged_at_the_end() -> None:
     assert again.reads == 0
 
 
-async def test_a_value_is_fresh_that_is_read_before_its_write_is_known_to_have_ended() -> None:
+async def test_a_value_is_fresh_that_is_read_before_its_write_is_known_to_have_ended():
     check, registers, events = check_of({"check-reads": "on"})
     check.begin("write-10u")
     for operation in (write(1, 1.0), read(2, 2.02), write(2, 2.0), read(2, 2.5)):
@@ -125,7 +122,7 @@ async def test_a_value_is_fresh_that_is_read_before_its_write_is_known_to_have_e
     check.drop()
 
 
-async def test_a_read_after_a_fault_is_over_belongs_to_it_for_a_while_and_longer_where_it_was_this_nodes() -> None:
+async def test_a_read_after_a_fault_is_over_belongs_to_it_for_a_while_and_longer_where_it_was_this_nodes():
     others, own = ((Fault(FaultKind.PAUSE, node, 1.5), Fault(FaultKind.RESUME, node, 2.5)) for node in (A, B))
     for faults, at, known in (
         *((others, 3.0, True), (others, 7.0, True), (others, 9.0, False)),
@@ -140,7 +137,7 @@ async def test_a_read_after_a_fault_is_over_belongs_to_it_for_a_while_and_longer
         assert (verdict.broken[0].fault is not None) is known
 
 
-async def test_a_run_that_broke_down_has_its_registers_dropped() -> None:
+async def test_a_run_that_broke_down_has_its_registers_dropped():
     check, registers, events = check_of({"check-reads": "on"})
     check.begin("write-10u")
     check.drop()
@@ -165,15 +162,13 @@ UNEXPLAINED = ReadsVerdict(
         (ReadsVerdict(reads=100, registers=1, linearizable=True, wrong=1), True, EXIT_UNEXPLAINED_READ),
     ],
 )
-def test_only_strict_makes_a_read_that_no_order_explains_a_failure(
-    verdict: ReadsVerdict, strict: bool, code: int
-) -> None:
+def test_only_strict_makes_a_read_that_no_order_explains_a_failure(verdict, strict, code):
     reasons = ExitReasons()
     reasons.take(ScenarioEnded(result_samples.result(reads_verdict=verdict, strict_reads=strict)))
     assert reasons.code == code
 
 
-def test_the_verdict_in_words() -> None:
+def test_the_verdict_in_words():
     unready = replace(UNEXPLAINED, stale_unready=1)
     assert read_check_words(unready) == (
         "100 read, 2 stale (up to 0.50 ± 0.01 s, :6200 2, 1 while not ready): not linearizable"
@@ -192,7 +187,7 @@ def test_the_verdict_in_words() -> None:
     )
 
 
-async def test_each_broken_read_has_a_row(tmp_path: Path) -> None:
+async def test_each_broken_read_has_a_row(tmp_path):
     check, registers, _ = check_of({"check-reads": "on"})
     check.begin("write-10u")
     for operation in STALE:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import inspect
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -21,37 +20,37 @@ from tests.support.screen_story import START, election_run
 STORY = list(election_run(START))
 
 
-def notices(*times: float) -> list[tuple[float, Event]]:
+def notices(*times):
     """A notice at each of these."""
     return [(at, NoticeGiven(Level.INFO, f"at {at}", at)) for at in times]
 
 
-def session_of(path: Path) -> tuple[ReplaySession, ReplayClock, list[float]]:
+def session_of(path):
     """A replay of that file, and the time that passes for the person."""
     recording, passed = RecordedEvents(path), [100.0]
     clock = ReplayClock(recording.start, recording.end, lambda: passed[0])
     return ReplaySession(recording, clock), clock, passed
 
 
-def test_the_recording_begins_with_its_run(tmp_path: Path) -> None:
+def test_the_recording_begins_with_its_run(tmp_path):
     """Events from before say how things stood then; they are no idle time at the start."""
     recording = RecordedEvents(record(tmp_path, notices(10.0, 500.0, 520.0), started=500.0))
     assert (recording.start, recording.end, recording.seconds, len(recording)) == (500.0, 520.0, 20.0, 3)
     assert recording.count_until(recording.start) == 2
 
 
-def test_a_recording_without_an_event_is_none(tmp_path: Path) -> None:
+def test_a_recording_without_an_event_is_none(tmp_path):
     with pytest.raises(ResultsError, match="holds no event"):
         RecordedEvents(record(tmp_path, []))
 
 
-def test_a_time_far_ahead_is_damage(tmp_path: Path) -> None:
+def test_a_time_far_ahead_is_damage(tmp_path):
     recording = RecordedEvents(record(tmp_path, notices(10.0, 20.0, 30.0, 1e9)))
     assert recording.end == 30.0
     assert "a damaged part was left out" in recording.remark
 
 
-def test_a_skipped_event_stays_skipped_and_is_counted_once(tmp_path: Path) -> None:
+def test_a_skipped_event_stays_skipped_and_is_counted_once(tmp_path):
     recording = RecordedEvents(record(tmp_path, notices(10.0, 11.0, 12.0)))
     for _ in range(2):
         recording.leave_out(1, ValueError("makes no sense"))
@@ -59,7 +58,7 @@ def test_a_skipped_event_stays_skipped_and_is_counted_once(tmp_path: Path) -> No
     assert "a damaged part was left out" in recording.remark
 
 
-def test_events_are_due_when_the_clock_reaches_them(tmp_path: Path) -> None:
+def test_events_are_due_when_the_clock_reaches_them(tmp_path):
     session, clock, passed = session_of(record(tmp_path, STORY))
     found = list(session.due())
     assert {at for at, _ in found} == {START}
@@ -71,7 +70,7 @@ def test_events_are_due_when_the_clock_reaches_them(tmp_path: Path) -> None:
     assert list(session.due()) == []
 
 
-def test_seeking_skips_or_gives_again(tmp_path: Path) -> None:
+def test_seeking_skips_or_gives_again(tmp_path):
     session, clock, _ = session_of(record(tmp_path, STORY))
     before = session.seek(START + 50)
     assert before == sum(at <= START + 50 for at, _ in STORY)
@@ -81,7 +80,7 @@ def test_seeking_skips_or_gives_again(tmp_path: Path) -> None:
     assert [at for at, _ in session.due()] == [at for at, _ in STORY if START + 40 < at <= START + 42]
 
 
-def test_the_clock_has_speeds_pauses_and_ends() -> None:
+def test_the_clock_has_speeds_pauses_and_ends():
     passed = [7.0]
     clock = ReplayClock(1000.0, 1060.0, lambda: passed[0])
     passed[0] += 2
@@ -101,7 +100,7 @@ def test_the_clock_has_speeds_pauses_and_ends() -> None:
     assert clock() == 1060.0
 
 
-def test_the_clock_has_no_other_speeds() -> None:
+def test_the_clock_has_no_other_speeds():
     clock = ReplayClock(0.0, 1.0, lambda: 0.0)
     while clock.change_speed(1):
         pass
@@ -125,7 +124,7 @@ _ARGUMENTS: dict[str, tuple[Any, ...]] = {
 }
 
 
-def test_every_command_is_refused_by_a_notice(tmp_path: Path) -> None:
+def test_every_command_is_refused_by_a_notice(tmp_path):
     """A command that is added to the protocol is missing here until it is refused, too."""
     session, _, _ = session_of(record(tmp_path, STORY))
     said: list[Event] = []

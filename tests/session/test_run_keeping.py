@@ -1,12 +1,8 @@
 """A session keeps a folder for each run, complete at the run's end, and reports problems at once."""
 
-from __future__ import annotations
-
 import json
-from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from hdrh.histogram import HdrHistogram
@@ -17,10 +13,10 @@ from confman_tui.core.errors import EXIT_UNWRITTEN
 from confman_tui.load.engine import EngineClosedError
 from confman_tui.load.histogram import DIGITS, HIGHEST_US, LOWEST_US
 from confman_tui.results.store.run_folder import RUNS
-from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.results.store.run_store import RunStore
 from confman_tui.session import changes
 from confman_tui.session.event_reader import EventsReader
-from confman_tui.session.events import Event, NoticeGiven, SampleRecorded, ScenarioEnded, ScenarioStarted
+from confman_tui.session.events import NoticeGiven, SampleRecorded, ScenarioEnded, ScenarioStarted
 from confman_tui.session.recording import EVENTS
 from confman_tui.session.run_manifest import planned
 from confman_tui.session.series import run_series, run_sweep
@@ -37,7 +33,7 @@ SHORT = ("duration", "400ms")
 
 
 @asynccontextmanager
-async def opened(home: Path, *flags: tuple[str, str]) -> AsyncIterator[tuple[Session, RecordedEvents]]:
+async def opened(home, *flags):
     """A session on a cluster that behaves, closed at the end."""
     recorded = RecordedEvents()
     with LyingCluster(lambda *_: None) as cluster:
@@ -49,11 +45,11 @@ async def opened(home: Path, *flags: tuple[str, str]) -> AsyncIterator[tuple[Ses
             await session.close()
 
 
-def store_in(home: Path) -> RunStore:
+def store_in(home):
     return RunStore(home / "results")
 
 
-def logged(run: StoredRun, kind: str) -> int:
+def logged(run, kind):
     """How many latencies the log of reads or writes holds, over all seconds."""
     reader = HistogramLogReader(str(run.path(kind)), HdrHistogram(LOWEST_US, HIGHEST_US, DIGITS))
     total = 0
@@ -64,14 +60,14 @@ def logged(run: StoredRun, kind: str) -> int:
 
 
 @pytest.mark.parametrize(("write_share", "size"), [(1.0, 100), (0.2, 100), (0.0, 1_024_000)])
-def test_a_runs_payload_is_what_it_writes_or_else_what_it_reads(write_share: float, size: int) -> None:
+def test_a_runs_payload_is_what_it_writes_or_else_what_it_reads(write_share, size):
     """The tier large-1mb is read in values of 1 MB, whatever --payload says."""
     run = replace(plan(write_share=write_share, payload=100), seeded_bytes=1_024_000)
     assert planned(run, 20)["payload_bytes"] == size
 
 
 @pytest.mark.heavy
-async def test_each_of_repeated_runs_is_kept_and_the_latest_stands_at_the_top(tmp_path: Path) -> None:
+async def test_each_of_repeated_runs_is_kept_and_the_latest_stands_at_the_top(tmp_path):
     flags = (SHORT, ("repeat", "2"), ("label", f"with {ADMIN}"))
     async with opened(tmp_path, *flags) as (session, recorded):
         (result,) = await run_series(session, ["mixed-10u"])
@@ -111,7 +107,7 @@ async def test_each_of_repeated_runs_is_kept_and_the_latest_stands_at_the_top(tm
     assert_without_the_key(top)
 
 
-def assert_without_the_key(folder: Path) -> None:
+def assert_without_the_key(folder):
     """No kept file holds the API key, packed ones included."""
     held = list(contents(folder))
     assert len(held) > 10
@@ -119,7 +115,7 @@ def assert_without_the_key(folder: Path) -> None:
         assert ADMIN.encode() not in content, path
 
 
-def assert_every_event(run: StoredRun, shown: list[Event]) -> None:
+def assert_every_event(run, shown):
     """The file has what a front end got from the run's start to its end, and before it how things stood."""
     reader = EventsReader(run.path(EVENTS))
     kept = list(reader)
@@ -134,7 +130,7 @@ def assert_every_event(run: StoredRun, shown: list[Event]) -> None:
 
 
 @pytest.mark.heavy
-async def test_a_series_a_sweep_and_each_of_their_steps_are_kept(tmp_path: Path) -> None:
+async def test_a_series_a_sweep_and_each_of_their_steps_are_kept(tmp_path):
     async with opened(tmp_path, ("users", "1,2"), ("step", "300ms"), ("warmup", "0")) as (session, _):
         await run_series(session, ["write-1u"])
         (series,) = session.series
@@ -171,7 +167,7 @@ async def test_a_series_a_sweep_and_each_of_their_steps_are_kept(tmp_path: Path)
 
 
 @pytest.mark.heavy
-async def test_a_run_that_can_not_be_kept_is_reported_at_once_and_still_runs(tmp_path: Path) -> None:
+async def test_a_run_that_can_not_be_kept_is_reported_at_once_and_still_runs(tmp_path):
     """Its files stand in the output folder all the same."""
     (tmp_path / "results").mkdir()
     (tmp_path / "results" / RUNS).write_text("somebody's file")
@@ -189,14 +185,14 @@ async def test_a_run_that_can_not_be_kept_is_reported_at_once_and_still_runs(tmp
 
 
 @pytest.mark.heavy
-async def test_a_disk_that_fills_up_in_the_middle_costs_the_run_nothing_else(tmp_path: Path) -> None:
+async def test_a_disk_that_fills_up_in_the_middle_costs_the_run_nothing_else(tmp_path):
     """A folder that is taken away stands for it: earlier runs are whole, and the figures are there."""
     async with opened(tmp_path, SHORT) as (session, recorded):
         await run_series(session, ["write-1u"])
         (earlier,) = store_in(tmp_path).runs()
         folder, before = store_in(tmp_path).find(earlier.id).folder, dict[str, bytes]()
 
-        def take_away() -> None:
+        def take_away():
             before.update({path.name: path.read_bytes() for path in folder.iterdir()})
             (second,) = [
                 path for path in (tmp_path / "results" / RUNS).iterdir() if path.is_dir() and path.name != earlier.id
@@ -213,11 +209,11 @@ async def test_a_disk_that_fills_up_in_the_middle_costs_the_run_nothing_else(tmp
 
 
 @pytest.mark.heavy
-async def test_a_run_that_breaks_down_is_marked(tmp_path: Path) -> None:
+async def test_a_run_that_breaks_down_is_marked(tmp_path):
     """The engine refuses: the folder says that the run is not complete, and that nobody works on it any more."""
     async with opened(tmp_path, SHORT) as (session, recorded):
 
-        def close_engine() -> None:
+        def close_engine():
             session.engine.close(DEADLINE_S)
 
         recorded.when(lambda event: isinstance(event, ScenarioStarted), close_engine)

@@ -1,13 +1,9 @@
 """The session on its thread, without a screen: commands from another thread, events, what is kept, and the ends."""
 
-from __future__ import annotations
-
 import json
 import queue
 import threading
 import time
-from collections.abc import Callable, Iterator
-from pathlib import Path
 
 import psutil
 import pytest
@@ -38,14 +34,11 @@ from confman_tui.settings import resolve, volume
 from confman_tui.settings.command_line import parse
 from tests.support.confman_server import Server
 from tests.support.lying_servers import LyingCluster
-from tests.support.three_servers import Trio
 from tests.support.waiting import DEADLINE_S
-
-Events = queue.SimpleQueue[Event]
 
 
 @pytest.fixture
-def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+def home(tmp_path, monkeypatch):
     prepare()
     for name in ("CONFIG_HOME", "STATE_HOME", "CACHE_HOME", "RUNTIME_DIR"):
         monkeypatch.setenv(f"XDG_{name}", str(tmp_path / name))
@@ -53,21 +46,21 @@ def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 @pytest.fixture
-def server() -> Iterator[Server]:
+def server():
     with Server() as server:
         yield server
 
 
-def session_of(home: Path, *flags: str) -> tuple[SessionThread, Events]:
+def session_of(home, *flags):
     parsed = parse([*flags, "--output-dir", str(home / "results"), "--duration", "1s"])
     return SessionThread(resolve(parsed.command, parsed.flags, {}).settings, make_demo), queue.SimpleQueue()
 
 
-def of(server: Server) -> tuple[str, ...]:
+def of(server):
     return ("--nodes", server.url, "--host", server.url)
 
 
-def until(events: Events, wanted: Callable[[Event], bool], deadline_s: float = DEADLINE_S) -> list[Event]:
+def until(events, wanted, deadline_s=DEADLINE_S):
     """All events up to the first that is wanted."""
     deadline, seen = time.monotonic() + deadline_s, list[Event]()
     while True:
@@ -76,18 +69,18 @@ def until(events: Events, wanted: Callable[[Event], bool], deadline_s: float = D
             return seen
 
 
-def phase(wanted: Phase) -> Callable[[Event], bool]:
+def phase(wanted):
     return lambda event: isinstance(event, PhaseChanged) and event.phase is wanted
 
 
-def ended(session: SessionThread) -> None:
+def ended(session):
     session.quit()
     assert session.join(DEADLINE_S)
     assert session.crash is None
 
 
 @pytest.mark.heavy
-def test_commands_go_there_and_events_come_back(home: Path) -> None:
+def test_commands_go_there_and_events_come_back(home):
     demo = ("--demo", "--demo-ports", "auto", "--demo-election-timeout", "300-600")
     before = psutil.Process().children(recursive=True)
     session, events = session_of(home, *demo)
@@ -112,7 +105,7 @@ def test_commands_go_there_and_events_come_back(home: Path) -> None:
 
 
 @pytest.mark.heavy
-def test_scenarios_wait_for_the_data_and_for_one_another(home: Path, server: Server) -> None:
+def test_scenarios_wait_for_the_data_and_for_one_another(home, server):
     server.control(delay_s=0.1)
     session, events = session_of(home, *of(server))
     session.start(events.put)
@@ -132,7 +125,7 @@ def test_scenarios_wait_for_the_data_and_for_one_another(home: Path, server: Ser
 
 
 @pytest.mark.heavy
-def test_a_stop_first_drops_the_deferred_run_and_then_stops_the_seeding(home: Path, server: Server) -> None:
+def test_a_stop_first_drops_the_deferred_run_and_then_stops_the_seeding(home, server):
     session, events = session_of(home, *of(server), "--tier", "xlarge")
     session.start(events.put)
     try:
@@ -151,8 +144,8 @@ def test_a_stop_first_drops_the_deferred_run_and_then_stops_the_seeding(home: Pa
 
 
 @pytest.mark.heavy
-def test_a_run_whose_verification_is_stopped_is_not_judged(home: Path) -> None:
-    def late(trio: Trio, number: int, namespace: str, key: str, value: str) -> None:
+def test_a_run_whose_verification_is_stopped_is_not_judged(home):
+    def late(trio, number, namespace, key, value):
         trio.delay(namespace, key, 600.0, 1, 2)
 
     with LyingCluster(late) as cluster:
@@ -182,7 +175,7 @@ def test_a_run_whose_verification_is_stopped_is_not_judged(home: Path) -> None:
 
 
 @pytest.mark.heavy
-def test_the_demo_cluster_takes_the_place_of_a_search_that_goes_on(home: Path) -> None:
+def test_the_demo_cluster_takes_the_place_of_a_search_that_goes_on(home):
     nobody = ("--nodes", "http://127.0.0.1:1", "--host", "http://127.0.0.1:1", "--wait", "10m")
     session, events = session_of(home, *nobody, "--demo-ports", "auto", "--demo-election-timeout", "300-600")
     session.start(events.put)
@@ -198,7 +191,7 @@ def test_the_demo_cluster_takes_the_place_of_a_search_that_goes_on(home: Path) -
 
 
 @pytest.mark.heavy
-def test_a_sweep_that_cannot_start_is_reported_once_and_the_data_can_be_restored(home: Path, server: Server) -> None:
+def test_a_sweep_that_cannot_start_is_reported_once_and_the_data_can_be_restored(home, server):
     session, events = session_of(home, *of(server))
     session.start(events.put)
     try:
@@ -221,7 +214,7 @@ def test_a_sweep_that_cannot_start_is_reported_once_and_the_data_can_be_restored
 
 
 @pytest.mark.heavy
-def test_much_data_is_seeded_only_after_a_yes(home: Path, server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_much_data_is_seeded_only_after_a_yes(home, server, monkeypatch):
     monkeypatch.setattr(volume, "MOST_BYTES", 99 * 1024)
     session, events = session_of(home, *of(server))
     session.start(events.put)
@@ -245,7 +238,7 @@ def test_much_data_is_seeded_only_after_a_yes(home: Path, server: Server, monkey
 
 
 @pytest.mark.heavy
-def test_a_drill_runs_as_it_was_asked_for(home: Path) -> None:
+def test_a_drill_runs_as_it_was_asked_for(home):
     demo = ("--demo", "--demo-ports", "auto", "--demo-election-timeout", "300-600", "--rounds", "5")
     session, events = session_of(home, *demo)
     session.start(events.put)
@@ -259,7 +252,7 @@ def test_a_drill_runs_as_it_was_asked_for(home: Path) -> None:
         ended(session)
 
 
-def test_a_deferred_run_is_dropped_if_no_cluster_is_found(home: Path) -> None:
+def test_a_deferred_run_is_dropped_if_no_cluster_is_found(home):
     session, events = session_of(home, "--nodes", "http://127.0.0.1:1", "--host", "http://127.0.0.1:1")
     session.start(events.put)
     try:
@@ -276,14 +269,12 @@ def test_a_deferred_run_is_dropped_if_no_cluster_is_found(home: Path) -> None:
 
 
 @pytest.mark.heavy
-def test_leaving_at_once_does_not_wait_for_a_search_of_processes(
-    home: Path, server: Server, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_leaving_at_once_does_not_wait_for_a_search_of_processes(home, server, monkeypatch):
     """A preview looks for the process behind a port and holds the lock of the fault injector meanwhile."""
     session, events = session_of(home, *of(server), "--allow-faults")
     searching, go_on = threading.Event(), threading.Event()
 
-    def search(self: object, node: str, kind: str) -> str:
+    def search(self, node, kind):
         searching.set()
         go_on.wait(DEADLINE_S)
         return "pid 1"
@@ -307,8 +298,8 @@ def test_leaving_at_once_does_not_wait_for_a_search_of_processes(
 
 
 @pytest.mark.heavy
-def test_a_defect_of_a_command_is_a_notice(home: Path, server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
-    def broken(*_: object, **__: object) -> None:
+def test_a_defect_of_a_command_is_a_notice(home, server, monkeypatch):
+    def broken(*_, **__):
         raise ZeroDivisionError("a defect")
 
     monkeypatch.setattr("confman_tui.session.incidents.IncidentTracker.revive", broken)
@@ -322,10 +313,8 @@ def test_a_defect_of_a_command_is_a_notice(home: Path, server: Server, monkeypat
     assert isinstance(session.crash, ZeroDivisionError)
 
 
-def test_a_defect_before_the_first_command_leaves_no_caller_waiting(
-    home: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def broken(*_: object, **__: object) -> None:
+def test_a_defect_before_the_first_command_leaves_no_caller_waiting(home, monkeypatch):
+    def broken(*_, **__):
         raise ZeroDivisionError("a defect")
 
     monkeypatch.setattr("confman_tui.session.session_thread.session_for", broken)
@@ -337,7 +326,7 @@ def test_a_defect_before_the_first_command_leaves_no_caller_waiting(
 
 
 @pytest.mark.heavy
-def test_a_run_begins_when_the_watch_is_calm_again(home: Path, server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_run_begins_when_the_watch_is_calm_again(home, server, monkeypatch):
     monkeypatch.setattr(runs, "CALM_WITHIN_S", DEADLINE_S)
     session, events = session_of(home, *of(server))
     session.start(events.put)

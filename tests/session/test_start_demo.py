@@ -1,7 +1,5 @@
 """Two programs that start the demo cluster at the same moment both get one."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from dataclasses import replace
@@ -11,11 +9,11 @@ import pytest
 from confman_tui.core.errors import UsageError
 from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.session.connection import start_demo
-from confman_tui.settings import Settings, resolve
+from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 
 
-async def test_ports_are_chosen_anew_when_another_program_took_one_meanwhile() -> None:
+async def test_ports_are_chosen_anew_when_another_program_took_one_meanwhile():
     parsed = parse(["--demo"])
     settings = resolve(parsed.command, parsed.flags, {}).settings
     assert settings.demo_ports is None
@@ -26,7 +24,7 @@ async def test_ports_are_chosen_anew_when_another_program_took_one_meanwhile() -
         other.listen()
         taken = other.getsockname()[1]
 
-        def make(_settings: Settings) -> DemoCluster:
+        def make(_settings):
             made.append(DemoCluster(1, "auto" if made else [taken]))
             return made[-1]
 

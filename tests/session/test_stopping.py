@@ -7,9 +7,8 @@ each limit of the program's own is an hour.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
-from pathlib import Path
 from typing import Any
 
 import psutil
@@ -42,18 +41,18 @@ Work = Callable[[Session], Awaitable[object]]
 
 
 @pytest.fixture(autouse=True)
-def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
+def impatient(monkeypatch):
     """Nobody needs to see how long a cleaning without an answer is waited for."""
     monkeypatch.setattr("confman_tui.session.patience.STALLED_S", 0.3)
 
 
 @pytest.fixture
-def cluster() -> Iterator[StallingCluster]:
+def cluster():
     with StallingCluster() as cluster:
         yield cluster
 
 
-def session_on(cluster: StallingCluster, home: Path, **changed: Any) -> tuple[Session, RecordedEvents]:
+def session_on(cluster, home, **changed):
     recorded = RecordedEvents()
     settings = replace(
         settings_for(cluster.nodes, home),
@@ -65,7 +64,7 @@ def session_on(cluster: StallingCluster, home: Path, **changed: Any) -> tuple[Se
     return Session(settings, recorded, make_demo), recorded
 
 
-async def interrupted_in(session: Session, work: Awaitable[object], there: Callable[[], object]) -> None:
+async def interrupted_in(session, work, there):
     """Begin the work, stop for good when it is there, and see it end."""
     task = asyncio.ensure_future(work)
     try:
@@ -80,7 +79,7 @@ async def interrupted_in(session: Session, work: Awaitable[object], there: Calla
             await session.close()
 
 
-def in_phase(recorded: RecordedEvents, phase: Phase) -> bool:
+def in_phase(recorded, phase):
     return any(one.phase is phase for one in recorded.of(PhaseChanged))
 
 
@@ -105,7 +104,7 @@ WAYS = [
 
 @pytest.mark.heavy
 @pytest.mark.parametrize(("phase", "drips"), WAYS)
-async def test_while_it_opens(phase: str, drips: bool, cluster: StallingCluster, tmp_path: Path) -> None:
+async def test_while_it_opens(phase, drips, cluster, tmp_path):
     stalls, changed = OPENING[phase]
     session, _ = session_on(cluster, tmp_path, **changed)
     cluster.stall(stalls, drips=drips)
@@ -113,7 +112,7 @@ async def test_while_it_opens(phase: str, drips: bool, cluster: StallingCluster,
     assert not session.results
 
 
-async def test_while_it_waits_for_workers(cluster: StallingCluster, tmp_path: Path) -> None:
+async def test_while_it_waits_for_workers(cluster, tmp_path):
     session, recorded = session_on(cluster, tmp_path, expect_workers=1)
     await interrupted_in(session, session.open(), lambda: in_phase(recorded, Phase.GATHERING))
 
@@ -134,7 +133,7 @@ SLOW = {"putting back", "removing", "claiming another tier", "a sweep"}
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("phase", [pytest.param(one, marks=[pytest.mark.slow] * (one in SLOW)) for one in RUNNING])
-async def test_while_something_runs(phase: str, cluster: StallingCluster, tmp_path: Path) -> None:
+async def test_while_something_runs(phase, cluster, tmp_path):
     stalls, work = RUNNING[phase]
     session, recorded = session_on(cluster, tmp_path)
     await session.open()
@@ -149,7 +148,7 @@ async def test_while_something_runs(phase: str, cluster: StallingCluster, tmp_pa
 
 
 @pytest.mark.heavy
-async def test_while_it_verifies(cluster: StallingCluster, tmp_path: Path) -> None:
+async def test_while_it_verifies(cluster, tmp_path):
     session, _ = session_on(cluster, tmp_path)
     session.settings = replace(session.settings, duration_s=0.3)
     await session.open()
@@ -161,7 +160,7 @@ async def test_while_it_verifies(cluster: StallingCluster, tmp_path: Path) -> No
 
 
 @pytest.mark.heavy
-async def test_while_no_node_leads(cluster: StallingCluster, tmp_path: Path) -> None:
+async def test_while_no_node_leads(cluster, tmp_path):
     session, recorded = session_on(cluster, tmp_path)
     await session.open()
     cluster.stalling.leader = None
@@ -171,7 +170,7 @@ async def test_while_no_node_leads(cluster: StallingCluster, tmp_path: Path) -> 
 
 
 @pytest.mark.slow
-async def test_while_a_drill_waits_for_recovery(tmp_path: Path) -> None:
+async def test_while_a_drill_waits_for_recovery(tmp_path):
     """Real nodes, which elect no other leader for a minute."""
     with ready_cluster(3, (50_000, 60_000)) as nodes:
         recorded = RecordedEvents()
@@ -185,7 +184,7 @@ async def test_while_a_drill_waits_for_recovery(tmp_path: Path) -> None:
         assert {process.status() for process in map(psutil.Process, nodes.pids.values())} & {"stopped"} == set()
 
 
-async def test_while_it_cleans(cluster: StallingCluster, tmp_path: Path) -> None:
+async def test_while_it_cleans(cluster, tmp_path):
     """The first signal in the cleaning at the program's end, which nobody asked to hurry before."""
     session, recorded = session_on(cluster, tmp_path)
     await session.open()
@@ -200,9 +199,7 @@ async def test_while_it_cleans(cluster: StallingCluster, tmp_path: Path) -> None
 
 
 @pytest.mark.heavy
-async def test_a_cleaning_that_gets_on_is_not_cut_short(
-    cluster: StallingCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_cleaning_that_gets_on_is_not_cut_short(cluster, tmp_path, monkeypatch):
     monkeypatch.setattr("confman_tui.session.patience.STALLED_S", DEADLINE_S)
     session, recorded = session_on(cluster, tmp_path)
     await session.open()

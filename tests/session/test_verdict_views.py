@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -46,7 +45,7 @@ NO_RUN = {2, 3, 8, 13, 70}
 
 
 @pytest.mark.parametrize("said", ENDS)
-def test_every_view_of_a_run_says_how_it_ended(said: str, tmp_path: Path) -> None:
+def test_every_view_of_a_run_says_how_it_ended(said, tmp_path):
     code, result = ENDS[said]
     kept(tmp_path, 0, result, **measured(result))
     assert said_by_all(tmp_path) == (said, code)
@@ -58,7 +57,7 @@ def test_every_view_of_a_run_says_how_it_ended(said: str, tmp_path: Path) -> Non
     assert reasons.code == (0 if code in (EXIT_UNWRITTEN, 130) else code)
 
 
-def test_a_drill_says_it_too(tmp_path: Path) -> None:
+def test_a_drill_says_it_too(tmp_path):
     ended = DrillEnded((), KEPT, "the limit was broken", (ExitReason(EXIT_UNAVAILABLE, "the limit was broken"),))
     run = kept(tmp_path, 0, GOOD, kind="drill", scenario="drill", of_scenario="drill", **measured(GOOD))
     save_drill(ended, run.path, "small", result_samples.CLUSTER)
@@ -66,5 +65,5 @@ def test_a_drill_says_it_too(tmp_path: Path) -> None:
     assert said_by_all(tmp_path) == ("failed: unavailable too long", EXIT_UNAVAILABLE)
 
 
-def test_no_exit_code_is_left_out() -> None:
+def test_no_exit_code_is_left_out():
     assert {code for code, _ in ENDS.values()} | {EXIT_UNAVAILABLE} | NO_RUN == set(EXIT_CODES)

@@ -1,7 +1,5 @@
 """What a session says about how workers join."""
 
-from __future__ import annotations
-
 import pytest
 
 from confman_tui.load.workers.plan import WorkerPlan
@@ -11,7 +9,7 @@ from confman_tui.settings.worker_token import VARIABLE, of_this_program
 TOKEN = "00112233445566778899aabbccddeeff"
 
 
-def test_the_line_holds_the_token_only_where_this_program_made_it() -> None:
+def test_the_line_holds_the_token_only_where_this_program_made_it():
     own = invitation(WorkerPlan(0, 1, token=of_this_program()), "here:5")
     assert own == f"workers join: {VARIABLE}={of_this_program()} confman-tui worker --master here:5"
     given = invitation(WorkerPlan(0, 1, token=TOKEN), "here:5")
@@ -22,7 +20,7 @@ def test_the_line_holds_the_token_only_where_this_program_made_it() -> None:
     ("host", "open_to_others"),
     [("127.0.0.1", False), ("localhost", False), ("0.0.0.0", True), ("*", True), ("10.0.0.1", True), ("bench-1", True)],
 )
-def test_an_address_open_to_other_machines_is_reported(host: str, open_to_others: bool) -> None:
+def test_an_address_open_to_other_machines_is_reported(host, open_to_others):
     sentence = open_bind(WorkerPlan(0, 1, (host, 5), token=TOKEN))
     assert bool(sentence) is open_to_others
     assert TOKEN not in sentence

@@ -1,7 +1,5 @@
 """The command line: one sentence for each wrong use, and never a value repeated that may be a key."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess
@@ -20,22 +18,22 @@ from confman_tui.settings.options import BY_NAME, SETTINGS
 _SECRET = "S3cret-of-the-test"
 
 
-def test_no_words_open_the_screen() -> None:
+def test_no_words_open_the_screen():
     assert parse([]) == Parsed("bench", {})
 
 
-def test_flags_before_and_after_the_command() -> None:
+def test_flags_before_and_after_the_command():
     assert parse(["--demo", "drill", "--rounds", "3"]) == Parsed("drill", {"demo": True, "rounds": "3"})
     assert parse(["drill", "--demo", "--json"]) == Parsed("drill", {"demo": True, "json": True})
     assert parse(["clean", "--yes", "--tier=large"]) == Parsed("clean", {"yes": True, "tier": "large"})
 
 
-def test_a_switch_may_be_turned_off() -> None:
+def test_a_switch_may_be_turned_off():
     assert parse(["--demo=no", "--json=YES"]) == Parsed("bench", {"demo": False, "json": True})
     assert not resolve("bench", {"demo": False}, {"CONFMAN_BENCH_DEMO": "1"}).settings.demo
 
 
-def test_some_commands_take_words() -> None:
+def test_some_commands_take_words():
     assert parse(["runs", "label", "2026-11", "before the fix"]) == Parsed(
         "runs", {}, words=("label", "2026-11", "before the fix")
     )
@@ -44,11 +42,11 @@ def test_some_commands_take_words() -> None:
     assert parse(["runs"]).words == ()
 
 
-def test_scenarios_are_collected() -> None:
+def test_scenarios_are_collected():
     assert parse(["--scenario", "read-1u", "--scenario=all"]).flags == {"scenario": ["read-1u", "all"]}
 
 
-def test_a_flag_with_a_usual_value_may_stand_alone() -> None:
+def test_a_flag_with_a_usual_value_may_stand_alone():
     assert parse(["drill", "--check-reads"]).flags == {"check-reads": "on"}
     assert parse(["--check-reads", "--json"]).flags == {"check-reads": "on", "json": True}
     assert parse(["--check-reads", "strict"]).flags == {"check-reads": "strict"}
@@ -90,7 +88,7 @@ def test_a_flag_with_a_usual_value_may_stand_alone() -> None:
         ),
     ],
 )
-def test_wrong_use_in_one_sentence(argv: list[str], message: str) -> None:
+def test_wrong_use_in_one_sentence(argv, message):
     with pytest.raises(UsageError) as caught:
         parse(argv)
     assert message in str(caught.value)
@@ -98,7 +96,7 @@ def test_wrong_use_in_one_sentence(argv: list[str], message: str) -> None:
     assert _SECRET not in str(caught.value)
 
 
-def test_a_negative_value_is_a_value() -> None:
+def test_a_negative_value_is_a_value():
     assert parse(["--duration", "-5s"]).flags == {"duration": "-5s"}
     assert parse(["--users", "-1"]).flags == {"users": "-1"}
 
@@ -109,7 +107,7 @@ def test_a_negative_value_is_a_value() -> None:
         st.sampled_from([*(s.flag for s in SETTINGS), "drill", "demo", "clean", "x", "-1", "--", "=", ""]), max_size=5
     )
 )
-def test_any_words_are_a_command_line_or_one_sentence(argv: list[str]) -> None:
+def test_any_words_are_a_command_line_or_one_sentence(argv):
     message = ""
     try:
         parse(argv)
@@ -118,16 +116,14 @@ def test_any_words_are_a_command_line_or_one_sentence(argv: list[str]) -> None:
     assert "\n" not in message
 
 
-def test_version(capsys: pytest.CaptureFixture[str]) -> None:
+def test_version(capsys):
     with pytest.raises(SystemExit) as caught:
         parse(["--version"])
     assert caught.value.code == 0
     assert capsys.readouterr().out == f"confman-tui {__version__}\n"
 
 
-def test_help_names_every_flag_variable_and_exit_code(
-    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_help_names_every_flag_variable_and_exit_code(capsys, monkeypatch):
     monkeypatch.setenv("COLUMNS", "90")
     with pytest.raises(SystemExit) as caught:
         parse(["--help-all"])
@@ -146,9 +142,7 @@ def test_help_names_every_flag_variable_and_exit_code(
 
 
 @pytest.mark.parametrize("command", [[], ["drill"], ["sweep"]])
-def test_help_is_a_page_that_names_the_whole_one(
-    command: list[str], capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_help_is_a_page_that_names_the_whole_one(command, capsys, monkeypatch):
     monkeypatch.setenv("COLUMNS", "80")
     with pytest.raises(SystemExit):
         parse([*command, "--help"])
@@ -161,7 +155,7 @@ def test_help_is_a_page_that_names_the_whole_one(
 
 
 @pytest.mark.parametrize("command", ["demo", "clean", "drill", "worker"])
-def test_help_of_a_command_names_its_flags_only(command: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_help_of_a_command_names_its_flags_only(command, capsys):
     with pytest.raises(SystemExit):
         parse([command, "--help-all"])
     text = capsys.readouterr().out
@@ -171,7 +165,7 @@ def test_help_of_a_command_names_its_flags_only(command: str, capsys: pytest.Cap
         assert listed == (command in setting.commands), setting.flag
 
 
-def test_settings_need_neither_locust_nor_textual() -> None:
+def test_settings_need_neither_locust_nor_textual():
     """``--help`` and ``--print-config`` answer at once, because nothing heavy is imported for them."""
     code = (
         "import sys; import confman_tui.settings.command_line, confman_tui.settings.themes; "
@@ -183,7 +177,7 @@ def test_settings_need_neither_locust_nor_textual() -> None:
     assert done.stdout.strip() == "[]"
 
 
-def test_the_help_of_clean_says_that_all_tiers_are_removed(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_help_of_clean_says_that_all_tiers_are_removed(capsys):
     with pytest.raises(SystemExit):
         parse(["clean", "--help"])
     text = " ".join(capsys.readouterr().out.split())

@@ -1,7 +1,5 @@
 """Commands for faults: what they must say, and that nothing in them becomes more than a part of a word."""
 
-from __future__ import annotations
-
 import shlex
 
 import pytest
@@ -17,7 +15,7 @@ NODE = Target("10.0.0.7", 2379, 2, "etcd-1")
 NONE = {name.replace("-", "_"): None for name in BY_NAME if name.endswith("-cmd")} | {"demo": False}
 
 
-def of(**commands: str) -> FaultMeans:
+def of(**commands):
     return FaultMeans.of({**NONE, "allow_faults": False, **commands})
 
 
@@ -30,7 +28,7 @@ def of(**commands: str) -> FaultMeans:
         ("sh -c 'name={port}; echo ${name} | awk {print}'", ["sh", "-c", "name=2379; echo ${name} | awk {print}"]),
     ],
 )
-def test_placeholders_stand_for_the_node_and_the_fault(command: str, words: list[str]) -> None:
+def test_placeholders_stand_for_the_node_and_the_fault(command, words):
     assert list(of(pause_cmd=node_command(command)).words(PAUSE, NODE)) == words
 
 
@@ -43,13 +41,13 @@ def test_placeholders_stand_for_the_node_and_the_fault(command: str, words: list
         (fault_command, "ssh {host} reboot", "{signal}"),
     ],
 )
-def test_a_command_that_says_too_little_is_refused(check: object, text: str, said: str) -> None:
+def test_a_command_that_says_too_little_is_refused(check, text, said):
     with pytest.raises(ValueError, match=said):
         check(text)  # type: ignore[operator]
 
 
 @given(st.text(max_size=20))
-def test_a_nodes_own_name_is_one_plain_word_or_refused(name: str) -> None:
+def test_a_nodes_own_name_is_one_plain_word_or_refused(name):
     means = of(kill_cmd="ssh gateway docker kill {name}")
     try:
         words = means.words(KILL, Target("h", 1, 1, name))
@@ -59,7 +57,7 @@ def test_a_nodes_own_name_is_one_plain_word_or_refused(name: str) -> None:
     assert not name.startswith("-")
 
 
-def test_what_is_possible_by_which_means() -> None:
+def test_what_is_possible_by_which_means():
     signals = of(fault_cmd="ssh {host} kill -s {signal} etcd")
     assert [kind for kind in FaultKind if not signals.why_not(kind)] == [KILL, PAUSE, FaultKind.RESUME]
     every = of(fault_cmd="fault {fault} {host}", kill_cmd="own {host}")

@@ -1,10 +1,7 @@
 """Fault schedules: what is written, what is refused, and what a seed draws."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from itertools import pairwise
-from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
@@ -19,7 +16,6 @@ from confman_tui.settings.fault_schedule import (
     REVIVE,
     FaultStep,
     RandomFaults,
-    Schedule,
     ScheduleError,
     check,
     draw,
@@ -32,7 +28,7 @@ ms = st.integers(1, 600_000).map(lambda value: round(value / 1000, 9))
 targets = st.sampled_from(["leader", "follower", "majority"]) | st.integers(1, 9).map(lambda n: f"node:{n}")
 
 
-def amounts(verb: str) -> st.SearchStrategy[float | None]:
+def amounts(verb):
     if verb == FaultKind.SLOW:
         return st.integers(1, 10_000).map(lambda value: round(value / 1000, 9))
     if verb == FaultKind.LOSE:
@@ -50,11 +46,11 @@ schedules = st.lists(hurts | revivals, min_size=1, max_size=8).map(
 
 
 @given(schedules)
-def test_a_written_schedule_is_read_back(schedule: Schedule) -> None:
+def test_a_written_schedule_is_read_back(schedule):
     assert parse(written(schedule)) == schedule
 
 
-def test_the_schedule_of_the_manual() -> None:
+def test_the_schedule_of_the_manual():
     text = (
         "kill leader @10s for 8s; pause follower @20s for 5s; isolate leader @30s for 4s; pause majority @40s for 3s; "
         "kill node:2 @50s; revive all @55s"
@@ -93,7 +89,7 @@ def test_the_schedule_of_the_manual() -> None:
         ("; ".join(["revive all @1s"] * 1001), "1000 are the most"),
     ],
 )
-def test_mistakes_are_named(text: str, said: str) -> None:
+def test_mistakes_are_named(text, said):
     with pytest.raises(ScheduleError) as error:
         parse(text)
     assert said in str(error.value)
@@ -101,24 +97,24 @@ def test_mistakes_are_named(text: str, said: str) -> None:
 
 @settings(max_examples=50)
 @given(st.text(max_size=60))
-def test_any_text_is_a_schedule_or_one_error(text: str) -> None:
+def test_any_text_is_a_schedule_or_one_error(text):
     with suppress(ScheduleError):
         parse(text)
 
 
-def means_of(demo: bool, allow: bool, restart: bool) -> FaultMeans:
+def means_of(demo, allow, restart):
     return FaultMeans(demo, allow, {FaultKind.RESTART: "run {port}"} if restart else {})
 
 
 def checked(
-    text: str,
+    text,
     *,
-    nodes: int = 3,
-    ends_s: float | None = 60,
-    demo: bool = True,
-    allow: bool = False,
-    restart: bool = True,
-) -> None:
+    nodes=3,
+    ends_s=60,
+    demo=True,
+    allow=False,
+    restart=True,
+):
     schedule = parse(text)
     assert isinstance(schedule, tuple)
     check(schedule, means_of(demo, allow, restart), nodes=nodes, ends_s=ends_s)
@@ -136,7 +132,7 @@ def checked(
         "pause leader @50s for 10s",
     ],
 )
-def test_schedules_that_leave_a_majority_or_end_are_accepted(text: str) -> None:
+def test_schedules_that_leave_a_majority_or_end_are_accepted(text):
     checked(text)
 
 
@@ -161,14 +157,14 @@ def test_schedules_that_leave_a_majority_or_end_are_accepted(text: str) -> None:
         ("kill leader @1s", {"nodes": 1}, "takes the cluster's only node"),
     ],
 )
-def test_impossible_steps_are_refused_and_named(text: str, circumstances: dict[str, bool], said: str) -> None:
+def test_impossible_steps_are_refused_and_named(text, circumstances, said):
     with pytest.raises(ScheduleError) as error:
         checked(text, **circumstances)
     assert said in str(error.value)
 
 
 @given(st.integers(1, 20), st.integers(0, 10**9 - 1), st.booleans(), st.booleans())
-def test_random_faults_can_always_be_done_and_repeated(count: int, seed: int, demo: bool, restart: bool) -> None:
+def test_random_faults_can_always_be_done_and_repeated(count, seed, demo, restart):
     means = means_of(demo, True, restart)
     schedule = draw(count, seed, 60.0, 3, means)
     assert schedule == draw(count, seed, 60.0, 3, means)
@@ -179,7 +175,7 @@ def test_random_faults_can_always_be_done_and_repeated(count: int, seed: int, de
     assert parse(written(schedule)) == schedule
 
 
-def test_a_seed_means_the_same_in_every_version() -> None:
+def test_a_seed_means_the_same_in_every_version():
     drawn = written(draw(3, 7, 60.0, 3, FaultMeans(demo=True)))
     assert drawn == DRAWN
     with pytest.raises(ScheduleError, match="random:61 needs a run of at least 61 s"):
@@ -189,7 +185,7 @@ def test_a_seed_means_the_same_in_every_version() -> None:
 DRAWN = "isolate leader @5.6s for 4.4s; mute leader @21.4s for 7s; pause leader @41.5s for 4.5s"
 
 
-def test_a_file_holds_steps_by_line_with_comments(tmp_path: Path) -> None:
+def test_a_file_holds_steps_by_line_with_comments(tmp_path):
     file = tmp_path / "faults.txt"
     file.write_text(
         "# a morning in the cloud\nkill leader @10s for 8s\npause follower @20s for 5s; revive all @30s # x\n"
@@ -201,7 +197,7 @@ def test_a_file_holds_steps_by_line_with_comments(tmp_path: Path) -> None:
     assert parse("random:6") == RandomFaults(6)
 
 
-def test_the_settings_hold_it_and_a_seed() -> None:
+def test_the_settings_hold_it_and_a_seed():
     drawn = resolve("bench", {"faults": "random:6", "demo": True, "headless": True}, {}).settings
     assert drawn.faults == "random:6"
     assert drawn.seed is not None
@@ -213,7 +209,7 @@ def test_the_settings_hold_it_and_a_seed() -> None:
         resolve("bench", {"faults": "kill leader"}, {})
 
 
-def test_past_faults_in_words() -> None:
+def test_past_faults_in_words():
     said = [(FaultKind.KILL, None), (FaultKind.SLOW, 0.15), (FaultKind.LOSE, 0.125), (FaultKind.LOSE, None)]
     assert [done_words(kind, ":6100", amount) for kind, amount in said] == [
         "kill :6100",

@@ -1,39 +1,36 @@
 """Which source wins, what contradicts what, and what is shown of it."""
 
-from __future__ import annotations
-
 from dataclasses import fields
 from pathlib import Path
 
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.settings import Rank, Resolved, Settings, check_keys, resolve, themes
+from confman_tui.settings import Rank, Settings, check_keys, resolve, themes
 from confman_tui.settings.options import SETTINGS
-from confman_tui.settings.resolution import Flags
 
 _SECRET = "s3cret-of-the-test"
 _DERIVED = {"command", "words", "keys", "clean_tier", "user_steps", "payload_steps"}
 """Fields that no setting fills by itself."""
 
 
-def _file(tmp_path: Path, text: str) -> Path:
+def _file(tmp_path, text):
     path = tmp_path / "config.toml"
     path.write_text(text, encoding="utf-8")
     return path
 
 
-def _bench(flags: Flags | None = None, environ: dict[str, str] | None = None, file: Path | None = None) -> Resolved:
+def _bench(flags=None, environ=None, file=None):
     return resolve("bench", flags or {}, environ or {}, file)
 
 
-def test_the_table_fills_the_settings() -> None:
+def test_the_table_fills_the_settings():
     from_table = {setting.field for setting in SETTINGS}
     assert from_table | _DERIVED == {item.name for item in fields(Settings)}
     assert len({setting.name for setting in SETTINGS}) == len(SETTINGS)
 
 
-def test_defaults() -> None:
+def test_defaults():
     settings = _bench().settings
     assert settings.host == "http://127.0.0.1:6100"
     assert settings.api_key == "confman_dev_abc123"
@@ -53,7 +50,7 @@ def test_defaults() -> None:
     assert settings.clean_tier is None
 
 
-def test_flag_beats_environment_beats_file_beats_default(tmp_path: Path) -> None:
+def test_flag_beats_environment_beats_file_beats_default(tmp_path):
     file = _file(tmp_path, 'users = 3\nduration = "2m"\ntier = "large"\n')
     environ = {"CONFMAN_BENCH_USERS": "5", "CONFMAN_BENCH_DURATION": "10", "CONFMAN_BENCH_THEME": ""}
     resolved = _bench({"users": "7"}, environ, file)
@@ -167,7 +164,7 @@ _AS_THE_DEFAULT = {
 """Fields of `Settings` that no text in `_TEXTS` changes."""
 
 
-def test_every_setting_can_come_from_the_environment_and_the_file(tmp_path: Path) -> None:
+def test_every_setting_can_come_from_the_environment_and_the_file(tmp_path):
     assert set(_TEXTS) == {
         setting.name for setting in SETTINGS if not setting.flag_only and (setting.in_file or not setting.env_only)
     }
@@ -205,7 +202,7 @@ def test_every_setting_can_come_from_the_environment_and_the_file(tmp_path: Path
         ("theme = 'pink'", ["theme", "textual-dark"]),
     ],
 )
-def test_a_wrong_file_names_file_key_and_what_is_allowed(tmp_path: Path, text: str, message: list[str]) -> None:
+def test_a_wrong_file_names_file_key_and_what_is_allowed(tmp_path, text, message):
     file = _file(tmp_path, text)
     with pytest.raises(UsageError) as caught:
         _bench(file=file)
@@ -215,7 +212,7 @@ def test_a_wrong_file_names_file_key_and_what_is_allowed(tmp_path: Path, text: s
     assert "\n" not in str(caught.value)
 
 
-def test_files_that_cannot_be_read(tmp_path: Path) -> None:
+def test_files_that_cannot_be_read(tmp_path):
     assert _bench(file=tmp_path / "missing.toml").settings == _bench().settings
     with pytest.raises(UsageError, match="is not an ordinary file"):
         _bench(file=tmp_path)
@@ -224,7 +221,7 @@ def test_files_that_cannot_be_read(tmp_path: Path) -> None:
         _bench(file=tmp_path / "latin.toml")
 
 
-def test_arrays_and_numbers_in_the_file(tmp_path: Path) -> None:
+def test_arrays_and_numbers_in_the_file(tmp_path):
     text = """
         nodes = ["http://a:1", "http://b:1"]
         demo-ports = [7001, 7002]
@@ -240,7 +237,7 @@ def test_arrays_and_numbers_in_the_file(tmp_path: Path) -> None:
     assert settings.keys == {"stop": "x,f9"}
 
 
-def test_wrong_values_name_the_flag_or_the_variable() -> None:
+def test_wrong_values_name_the_flag_or_the_variable():
     with pytest.raises(UsageError, match=r"^--users: 0 is outside 1 to 100000$"):
         _bench({"users": "0"})
     with pytest.raises(
@@ -283,13 +280,13 @@ def test_wrong_values_name_the_flag_or_the_variable() -> None:
         ("drill", {"demo-ports": "auto", "allow-faults": True}, "--demo-ports needs --demo"),
     ],
 )
-def test_contradictions(command: str, flags: Flags, message: str) -> None:
+def test_contradictions(command, flags, message):
     with pytest.raises(UsageError) as caught:
         resolve(command, flags, {})
     assert message in str(caught.value)
 
 
-def test_several_users_or_payloads_are_the_steps_of_a_series(tmp_path: Path) -> None:
+def test_several_users_or_payloads_are_the_steps_of_a_series(tmp_path):
     one = _bench({"users": "10", "payload": "2KB"}).settings
     assert (one.users, one.user_steps, one.payload_bytes, one.payload_steps) == (10, (), 2048, ())
     users = _bench({"users": "1, 10,50"}).settings
@@ -301,7 +298,7 @@ def test_several_users_or_payloads_are_the_steps_of_a_series(tmp_path: Path) -> 
     assert (both.duration_s, both.step_s) == (None, 5.0)
 
 
-def test_a_series_of_the_environment_does_not_hinder_a_drill_or_a_sweep() -> None:
+def test_a_series_of_the_environment_does_not_hinder_a_drill_or_a_sweep():
     environ = {"CONFMAN_BENCH_USERS": "1,10", "CONFMAN_BENCH_PAYLOAD": "1KB,1MB"}
     with pytest.raises(UsageError, match="CONFMAN_BENCH_USERS and CONFMAN_BENCH_PAYLOAD"):
         _bench(environ=environ)
@@ -312,14 +309,14 @@ def test_a_series_of_the_environment_does_not_hinder_a_drill_or_a_sweep() -> Non
         assert (settings.users, settings.user_steps, settings.payload_bytes) == (None, (), 1024)
 
 
-def test_warm_up_repeats_and_sizes_of_a_sweep() -> None:
+def test_warm_up_repeats_and_sizes_of_a_sweep():
     default = _bench().settings
     assert (default.warmup_s, default.repeat, default.entries) == (0.0, 1, (100, 1000, 5000, 10000))
     given = resolve("sweep", {"entries": "50", "warmup": "2", "repeat": "3", "duration": "2"}, {}).settings
     assert (given.entries, given.warmup_s, given.repeat, given.duration_s) == ((50,), 2.0, 3, 2.0)
 
 
-def test_where_reads_go_and_where_that_came_from() -> None:
+def test_where_reads_go_and_where_that_came_from():
     resolved = _bench({}, {"CONFMAN_BENCH_READS": "entry"})
     assert resolved.settings.reads == "entry"
     (line,) = [line for line in resolved.explain().splitlines() if line.startswith("reads ")]
@@ -327,7 +324,7 @@ def test_where_reads_go_and_where_that_came_from() -> None:
 
 
 @pytest.mark.parametrize("text", ["1.5", "500ms", "2h", "-1", "x"])
-def test_a_warm_up_is_whole_seconds(text: str) -> None:
+def test_a_warm_up_is_whole_seconds(text):
     with pytest.raises(UsageError, match=r"^--warmup: .*0 to 1 h$"):
         _bench({"warmup": text})
 
@@ -349,21 +346,21 @@ def test_a_warm_up_is_whole_seconds(text: str) -> None:
         ("reads", "any", "choose from all, entry, leader, followers"),
     ],
 )
-def test_wrong_steps_name_what_is_allowed(flag: str, text: str, message: str) -> None:
+def test_wrong_steps_name_what_is_allowed(flag, text, message):
     with pytest.raises(UsageError) as caught:
         _bench({flag: text})
     assert str(caught.value).startswith(f"--{flag}: ")
     assert message in str(caught.value)
 
 
-def test_nodes_of_a_stronger_source_leave_a_weaker_entry_aside(tmp_path: Path) -> None:
+def test_nodes_of_a_stronger_source_leave_a_weaker_entry_aside(tmp_path):
     file = _file(tmp_path, 'host = "http://10.0.0.1:6100"')
     assert _bench({"nodes": "http://10.0.0.9:6100"}, file=file).settings.host == "http://127.0.0.1:6100"
     assert _bench({"host": "http://10.0.0.9:6100"}, file=file).settings.host == "http://10.0.0.9:6100"
     assert _bench({}, {"CONFMAN_BENCH_NODES": "http://10.0.0.9:6100"}, file).settings.host == "http://127.0.0.1:6100"
 
 
-def test_the_stronger_source_chooses_between_demo_and_a_named_cluster(tmp_path: Path) -> None:
+def test_the_stronger_source_chooses_between_demo_and_a_named_cluster(tmp_path):
     file = _file(tmp_path, 'host = "http://10.0.0.1:6100"')
     settings = _bench({"demo": True}, file=file).settings
     assert settings.demo
@@ -373,13 +370,13 @@ def test_the_stronger_source_chooses_between_demo_and_a_named_cluster(tmp_path: 
     assert "--host names a cluster" in resolved.explain()
 
 
-def test_headless_settings_in_the_environment_do_not_prevent_the_screen() -> None:
+def test_headless_settings_in_the_environment_do_not_prevent_the_screen():
     settings = _bench(environ={"CONFMAN_BENCH_JSON": "1", "CONFMAN_BENCH_SCENARIO": "read-1u"}).settings
     assert settings.json
     assert not settings.headless
 
 
-def test_ports_and_nodes_of_the_demo_follow_each_other() -> None:
+def test_ports_and_nodes_of_the_demo_follow_each_other():
     assert _bench({"demo": True, "demo-nodes": "5"}).settings.demo_ports is None
     alone = resolve("demo", {"demo-nodes": "5"}, {}).settings
     assert alone.demo_ports == (6100, 6200, 6300, 6400, 6500)
@@ -390,7 +387,7 @@ def test_ports_and_nodes_of_the_demo_follow_each_other() -> None:
     assert resolve("demo", {"demo-nodes": "1"}, {}).settings.demo
 
 
-def test_a_demo_of_etcd_takes_free_ports_and_waits_for_its_disks() -> None:
+def test_a_demo_of_etcd_takes_free_ports_and_waits_for_its_disks():
     for command, flags in (("bench", {"demo": True}), ("demo", {})):
         settings = resolve(command, {**flags, "system": "etcd", "etcd": "/opt/etcd"}, {}).settings
         assert (settings.demo_ports, settings.demo_fsync, settings.etcd) == ((), True, Path("/opt/etcd"))
@@ -401,8 +398,8 @@ def test_a_demo_of_etcd_takes_free_ports_and_waits_for_its_disks() -> None:
     assert _bench({"demo": True}, {"CONFMAN_BENCH_SYSTEM": "consul"}).settings.system == "auto"
 
 
-def test_scenarios_are_taken_once_and_all_means_the_suite() -> None:
-    def chosen(*names: str) -> tuple[str, ...]:
+def test_scenarios_are_taken_once_and_all_means_the_suite():
+    def chosen(*names):
         return _bench({"headless": True, "scenario": list(names)}).settings.scenario_names
 
     assert chosen("read-1u", "write-1u", "read-1u") == ("read-1u", "write-1u")
@@ -413,21 +410,21 @@ def test_scenarios_are_taken_once_and_all_means_the_suite() -> None:
     assert _bench({"headless": True}).settings.scenario_names == tuple(name for name in six if "stress" not in name)
 
 
-def test_clean_removes_one_tier_only_when_it_was_typed() -> None:
+def test_clean_removes_one_tier_only_when_it_was_typed():
     assert resolve("clean", {}, {"CONFMAN_BENCH_TIER": "large"}).settings.clean_tier is None
     assert resolve("clean", {"tier": "large"}, {}).settings.clean_tier == "large"
     shown = {line.split()[0]: line.split()[1] for line in resolve("clean", {}, {}).explain().splitlines()}
     assert shown["tier"] == "(all)"
 
 
-def test_the_key_is_shown_nowhere(tmp_path: Path) -> None:
+def test_the_key_is_shown_nowhere(tmp_path):
     resolved = _bench({"api-key": _SECRET, "allow-faults": True, "restart-cmd": f"x {_SECRET} {{port}}"})
     for text in (repr(resolved), repr(resolved.settings), str(resolved.settings.public()), resolved.explain()):
         assert _SECRET not in text
     assert ["api-key", "(set)", "flag"] in [line.split() for line in resolved.explain().splitlines()]
 
 
-def test_print_config_shows_value_and_source(tmp_path: Path) -> None:
+def test_print_config_shows_value_and_source(tmp_path):
     file = _file(tmp_path, 'tier = "large"\n[keys]\nstop = "x"\n')
     lines = {line.split()[0]: line.split(maxsplit=1)[1] for line in _bench(file=file).explain().splitlines()}
     assert lines["tier"].split() == ["large", str(file)]
@@ -436,7 +433,7 @@ def test_print_config_shows_value_and_source(tmp_path: Path) -> None:
     assert "yes" not in lines
 
 
-def test_unknown_actions_in_the_keys_table(tmp_path: Path) -> None:
+def test_unknown_actions_in_the_keys_table(tmp_path):
     resolved = _bench(file=_file(tmp_path, '[keys]\nstopp = "x"\n'))
     check_keys(resolved, {"stopp"})
     said = r"config.toml: \[keys\]: the action 'stopp' is not known; did you mean stop\? Known actions: quit, stop"
@@ -444,7 +441,7 @@ def test_unknown_actions_in_the_keys_table(tmp_path: Path) -> None:
         check_keys(resolved, {"stop", "quit"})
 
 
-def test_the_theme_chosen_last_is_kept_and_yields_to_the_file(tmp_path: Path) -> None:
+def test_the_theme_chosen_last_is_kept_and_yields_to_the_file(tmp_path):
     kept = tmp_path / "state" / "theme"
     assert themes.chosen_last(kept) is None
     themes.remember("nord", kept)
@@ -457,7 +454,7 @@ def test_the_theme_chosen_last_is_kept_and_yields_to_the_file(tmp_path: Path) ->
     themes.remember("nord", tmp_path / "config.toml" / "theme")
 
 
-def test_demo_fsync_is_off_unless_flag_environment_or_file_turn_it_on(tmp_path: Path) -> None:
+def test_demo_fsync_is_off_unless_flag_environment_or_file_turn_it_on(tmp_path):
     file = tmp_path / "config.toml"
     assert not resolve("demo", {}, {}, file).settings.demo_fsync
     assert resolve("demo", {"demo-fsync": True}, {}, file).settings.demo_fsync

@@ -1,10 +1,7 @@
 """Flag, environment, settings file and dialog read each value alike, and in one way alone."""
 
-from __future__ import annotations
-
 import json
 import re
-from collections.abc import Callable
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -15,7 +12,7 @@ from hypothesis import strategies as st
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import from_fields, resolve
 from confman_tui.settings.command_line import parse
-from confman_tui.settings.options import BY_NAME, Settings
+from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.values import MAX_USERS
 
 IN_DIALOGS = ("users", "rate", "duration", "payload", "warmup", "repeat")
@@ -42,7 +39,7 @@ texts = st.one_of(_amount, _list, _word, _any).filter(lambda text: text.strip() 
 _numbers = st.one_of(st.integers(0, 120_000), st.floats(0, 5000).map(lambda number: round(number, 3)))
 
 
-def _asked(name: str, read: Callable[[], Settings]) -> object:
+def _asked(name, read):
     """The value, or the sentence without the name of the source."""
     steps = {"users": "user_steps", "payload": "payload_steps"}.get(name, BY_NAME[name].field)
     try:
@@ -52,7 +49,7 @@ def _asked(name: str, read: Callable[[], Settings]) -> object:
     return getattr(found, BY_NAME[name].field), getattr(found, steps)
 
 
-def _in_file(name: str, toml: str) -> Settings:
+def _in_file(name, toml):
     with TemporaryDirectory() as folder:
         file = Path(folder, "config.toml")
         file.write_text(f"{name} = {toml}\n", encoding="utf-8")
@@ -61,7 +58,7 @@ def _in_file(name: str, toml: str) -> Settings:
 
 @settings(deadline=None, max_examples=150)
 @given(st.sampled_from(IN_DIALOGS + OTHERS), texts)
-def test_every_source_reads_a_text_alike(name: str, text: str) -> None:
+def test_every_source_reads_a_text_alike(name, text):
     setting = BY_NAME[name]
     said = _asked(name, lambda: resolve("bench", parse([f"--{name}={text}"]).flags, {}).settings)
     assert _asked(name, lambda: resolve("bench", {}, {str(setting.env): text}).settings) == said
@@ -74,7 +71,7 @@ def test_every_source_reads_a_text_alike(name: str, text: str) -> None:
 @given(
     st.sampled_from(IN_DIALOGS), st.one_of(st.integers(0, 120_000), st.floats(0, 5000).map(lambda one: round(one, 3)))
 )
-def test_a_number_of_the_file_means_what_its_text_means(name: str, number: float) -> None:
+def test_a_number_of_the_file_means_what_its_text_means(name, number):
     text = f"{number:.0f}" if number == int(number) else str(number)
     assert _asked(name, lambda: _in_file(name, str(number))) == _asked(name, lambda: from_fields({name: text}))
 
@@ -90,7 +87,7 @@ def test_a_number_of_the_file_means_what_its_text_means(name: str, number: float
         ("duration", "1,500", ("1500", "1.5")),
     ],
 )
-def test_what_can_be_meant_in_two_ways_is_refused_with_both(name: str, text: str, both: tuple[str, str]) -> None:
+def test_what_can_be_meant_in_two_ways_is_refused_with_both(name, text, both):
     with pytest.raises(ValueError, match=" can mean ") as refused:
         from_fields({name: text})
     assert all(meaning in str(refused.value) for meaning in both)
@@ -98,7 +95,7 @@ def test_what_can_be_meant_in_two_ways_is_refused_with_both(name: str, text: str
 
 @settings(deadline=None, max_examples=60)
 @given(st.integers(1, 999), st.integers(1, 1500))
-def test_a_list_is_refused_only_where_it_can_be_one_number(first: int, second: int) -> None:
+def test_a_list_is_refused_only_where_it_can_be_one_number(first, second):
     if first >= second:
         first, second = second, first + 1
     one_number = 100 <= second <= 999 and int(f"{first}{second}") <= MAX_USERS

@@ -1,13 +1,11 @@
 """The tiers' sizes, and whose a namespace is."""
 
-from __future__ import annotations
-
 import pytest
 
 from confman_tui.settings.tiers import TIERS, is_of_tier, is_ours, namespaces_of, owner_namespace, tier_and_rest
 
 
-def test_the_tiers_are_those_of_the_suite() -> None:
+def test_the_tiers_are_those_of_the_suite():
     assert {name: (tier.namespaces, tier.keys_per_namespace, tier.value_bytes) for name, tier in TIERS.items()} == {
         "small": (5, 20, None),
         "large": (20, 50, None),
@@ -29,18 +27,18 @@ def test_the_tiers_are_those_of_the_suite() -> None:
         "bench-registers",
     ],
 )
-def test_our_namespaces_are_known_by_their_whole_name(name: str) -> None:
+def test_our_namespaces_are_known_by_their_whole_name(name):
     assert is_ours(name)
     for other in (name + "0", "x" + name, name + "\n", name.upper(), name.replace("bench", "branch")):
         assert not is_ours(other)
 
 
 @pytest.mark.parametrize("name", ["bench-mine", "bench-small-1", "bench-small-٠٠٠", "bench-tiny-000", "bench-", "prod"])
-def test_others_namespaces_are_not_ours(name: str) -> None:
+def test_others_namespaces_are_not_ours(name):
     assert not is_ours(name)
 
 
-def test_a_namespace_belongs_to_one_tier() -> None:
+def test_a_namespace_belongs_to_one_tier():
     for name, tier in TIERS.items():
         for namespace in (*namespaces_of(tier), owner_namespace(name)):
             assert [known for known in TIERS if is_of_tier(namespace, known)] == [name]
@@ -56,5 +54,5 @@ def test_a_namespace_belongs_to_one_tier() -> None:
         ("huge-write-1u", None),
     ],
 )
-def test_a_name_is_cut_behind_the_longest_tier_that_it_begins_with(name: str, cut: tuple[str, str] | None) -> None:
+def test_a_name_is_cut_behind_the_longest_tier_that_it_begins_with(name, cut):
     assert tier_and_rest(name) == cut

@@ -1,10 +1,6 @@
 """From text to value: what is taken, and what the error says."""
 
-from __future__ import annotations
-
-from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import pytest
 from hypothesis import given, settings
@@ -19,7 +15,7 @@ _duration = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 _poll = values.seconds(0.02, 10.0, "20 ms to 10 s", bare="ms")
 
 
-def _tried(parse: Callable[[str], Any], text: str) -> tuple[Any, str]:
+def _tried(parse, text):
     """The value, or None and the message of the error."""
     try:
         return parse(text), ""
@@ -30,14 +26,14 @@ def _tried(parse: Callable[[str], Any], text: str) -> tuple[Any, str]:
 @pytest.mark.parametrize(
     ("text", "rate"), [("500", 500.0), ("0.5", 0.5), ("500/s", 500.0), (" 12.25 / S ", 12.25), ("100000", 100_000.0)]
 )
-def test_rates(text: str, rate: float) -> None:
+def test_rates(text, rate):
     assert values.rate(text) == rate
 
 
 @pytest.mark.parametrize(
     "text", ["", "0", "0.4", "100001", "100000.1", "-5", "fast", "1e9", "nan", "inf", "500/m", "٣", "9" * 400]
 )
-def test_wrong_rates_name_the_range(text: str) -> None:
+def test_wrong_rates_name_the_range(text):
     with pytest.raises(ValueError, match=r"from 0\.5 to 100000, such as 500"):
         values.rate(text)
 
@@ -55,7 +51,7 @@ def test_wrong_rates_name_the_range(text: str) -> None:
         (" 7 b ", 7),
     ],
 )
-def test_sizes(text: str, size: int) -> None:
+def test_sizes(text, size):
     assert values.payload(text) == size
 
 
@@ -63,13 +59,13 @@ def test_sizes(text: str, size: int) -> None:
     "text",
     ["", "0", "0KB", "-1", "51MB", "50.0001MB", "1.5", "1GB", "KB", "1 K B", "1e9", "nan", "inf", "٣", "9" * 400],
 )
-def test_wrong_sizes_name_the_range(text: str) -> None:
+def test_wrong_sizes_name_the_range(text):
     with pytest.raises(ValueError, match="1 byte to 50 MB"):
         values.payload(text)
 
 
 @given(st.sets(st.integers(1, 1000), min_size=1, max_size=32))
-def test_steps_in_ascending_order_are_taken_and_in_any_other_refused(steps: set[int]) -> None:
+def test_steps_in_ascending_order_are_taken_and_in_any_other_refused(steps):
     parse = values.ascending(values.integer(1, 1000), "1,10")
     ordered = sorted(steps)
     assert parse(", ".join(map(str, ordered))) == tuple(ordered)
@@ -80,7 +76,7 @@ def test_steps_in_ascending_order_are_taken_and_in_any_other_refused(steps: set[
 
 @pytest.mark.heavy
 @given(st.text(max_size=40))
-def test_steps_of_any_text_give_numbers_or_one_sentence(text: str) -> None:
+def test_steps_of_any_text_give_numbers_or_one_sentence(text):
     value, error = _tried(values.ascending(values.payload, "10,1KB"), text)
     assert (value is None) == bool(error)
     assert "\n" not in error
@@ -88,19 +84,19 @@ def test_steps_of_any_text_give_numbers_or_one_sentence(text: str) -> None:
 
 @settings(deadline=None)
 @given(st.integers(1, MAX_PAYLOAD))
-def test_every_size_in_bytes_is_taken_as_it_is(size: int) -> None:
+def test_every_size_in_bytes_is_taken_as_it_is(size):
     assert values.payload(str(size)) == values.payload(f"{size}B") == size
 
 
 @settings(deadline=None)
 @given(st.integers(1, 50 * 1024))
-def test_every_size_in_kilobytes(size: int) -> None:
+def test_every_size_in_kilobytes(size):
     assert values.payload(f"{size}KB") == size * 1024
 
 
 @settings(deadline=None)
 @given(st.text(max_size=30))
-def test_any_text_is_a_size_in_range_or_refused(text: str) -> None:
+def test_any_text_is_a_size_in_range_or_refused(text):
     size, message = _tried(values.payload, text)
     if size is None:
         assert "50 MB" in message
@@ -113,28 +109,28 @@ def test_any_text_is_a_size_in_range_or_refused(text: str) -> None:
     ("text", "seconds"),
     [("30", 30), ("30s", 30), ("2m", 120), ("1h", 3600), ("24h", 86_400), ("500ms", 0.5), ("1.5 m", 90)],
 )
-def test_durations(text: str, seconds: float) -> None:
+def test_durations(text, seconds):
     assert _duration(text) == pytest.approx(seconds)
 
 
 @pytest.mark.parametrize(
     "text", ["", "0", "0s", "-1", "25h", "86401", "2d", "m", "nan", "inf", "1e9", "30s1m", "٣s", "5ſ"]
 )
-def test_wrong_durations_name_the_range(text: str) -> None:
+def test_wrong_durations_name_the_range(text):
     with pytest.raises(ValueError, match="more than 0 and at most 24 h"):
         _duration(text)
 
 
 @settings(deadline=None)
 @given(st.floats(0.001, 86_400, allow_nan=False).map(lambda x: round(x, 3)))
-def test_every_duration_in_each_unit(seconds: float) -> None:
+def test_every_duration_in_each_unit(seconds):
     assert _duration(f"{seconds:.3f}") == pytest.approx(seconds)
     assert _duration(f"{seconds * 1000:.0f}ms") == pytest.approx(seconds)
 
 
 @settings(deadline=None)
 @given(st.text(alphabet="0123456789.smh -e", max_size=12))
-def test_any_text_is_a_duration_in_range_or_refused(text: str) -> None:
+def test_any_text_is_a_duration_in_range_or_refused(text):
     duration, message = _tried(_duration, text)
     if duration is None:
         assert "24 h" in message
@@ -142,7 +138,7 @@ def test_any_text_is_a_duration_in_range_or_refused(text: str) -> None:
         assert 0 < duration <= 86_400
 
 
-def test_a_bare_number_of_a_poll_is_milliseconds() -> None:
+def test_a_bare_number_of_a_poll_is_milliseconds():
     assert _poll("100") == _poll("100ms") == _poll("0.1s") == pytest.approx(0.1)
     with pytest.raises(ValueError, match="20 ms to 10 s"):
         _poll("19")
@@ -150,7 +146,7 @@ def test_a_bare_number_of_a_poll_is_milliseconds() -> None:
         _poll("0")
 
 
-def test_zero_is_off_where_it_is_allowed() -> None:
+def test_zero_is_off_where_it_is_allowed():
     probe = next(setting for setting in SETTINGS if setting.name == "probe").parse
     assert probe("0") == probe("off") == 0.0
     assert probe(" Auto ") is None
@@ -161,7 +157,7 @@ def test_zero_is_off_where_it_is_allowed() -> None:
 
 
 @pytest.mark.parametrize("text", ["0", "1000000", "-1", "1.5", "ten", "", "9" * 30, "²"])
-def test_users_out_of_range_name_the_range(text: str) -> None:
+def test_users_out_of_range_name_the_range(text):
     with pytest.raises(ValueError, match="1 to 100000"):
         values.integer(1, values.MAX_USERS)(text)
 
@@ -190,14 +186,14 @@ def test_users_out_of_range_name_the_range(text: str) -> None:
         (values.key_list, "a,", "f1 to f24"),
     ],
 )
-def test_wrong_values_name_what_is_allowed(parse: Callable[[str], Any], text: str, message: str) -> None:
+def test_wrong_values_name_what_is_allowed(parse, text, message):
     with pytest.raises(ValueError) as caught:
         parse(text)
     assert message in str(caught.value)
     assert str(caught.value).isprintable()
 
 
-def test_right_values() -> None:
+def test_right_values():
     assert values.ports("auto") == ()
     assert values.ports("7001, 7002") == (7001, 7002)
     assert values.address(0)("[::1]:0") == ("::1", 0)
@@ -215,15 +211,16 @@ def test_right_values() -> None:
 
 @settings(deadline=None)
 @given(st.text(min_size=1, max_size=40))
-def test_a_refused_api_key_is_never_repeated(key: str) -> None:
+def test_a_refused_api_key_is_never_repeated(key):
     taken, message = _tried(values.api_key, key)
     if taken is None:
-        assert message == "must be ASCII letters, digits and signs, without spaces (it is not shown here)"
+        wrong = "must be ASCII letters, digits and signs, without spaces (it is not shown here)"
+        assert message == (wrong if key.strip() else "is empty")
     else:
-        assert taken == key
+        assert taken == key.strip()
 
 
-def test_the_themes_are_those_of_textual() -> None:
+def test_the_themes_are_those_of_textual():
     from textual.theme import BUILTIN_THEMES
 
     assert set(THEMES) == set(BUILTIN_THEMES)

@@ -1,7 +1,5 @@
 """How much seeding may put into each node without a confirmation."""
 
-from __future__ import annotations
-
 import pytest
 
 from confman_tui.settings import resolve
@@ -10,12 +8,12 @@ from confman_tui.settings.tiers import TIERS
 from confman_tui.settings.volume import MOST_BYTES, UnconfirmedVolumeError, check, largest
 
 
-def _check(line: str, confirmed: int = 0) -> None:
+def _check(line, confirmed=0):
     parsed = parse(line.split())
     check(resolve(parsed.command, parsed.flags, {}).settings, confirmed)
 
 
-def test_no_tier_comes_near_the_bound_by_itself() -> None:
+def test_no_tier_comes_near_the_bound_by_itself():
     for tier in TIERS:
         settings = resolve("bench", {"tier": tier}, {}).settings
         assert largest(settings).size * 4 <= MOST_BYTES
@@ -30,7 +28,7 @@ def test_no_tier_comes_near_the_bound_by_itself() -> None:
         ("sweep --entries 100,50000 --payload 1MB", "50,000 entries of 1 MB, 48.8 GB"),
     ],
 )
-def test_more_than_the_bound_has_to_be_confirmed(line: str, size: str) -> None:
+def test_more_than_the_bound_has_to_be_confirmed(line, size):
     with pytest.raises(UnconfirmedVolumeError, match=size) as refused:
         _check(line)
     _check(f"{line} --yes")
@@ -47,5 +45,5 @@ def test_more_than_the_bound_has_to_be_confirmed(line: str, size: str) -> None:
         "--read-only --namespace prod --headless --scenario read-1u",
     ],
 )
-def test_only_what_is_seeded_counts(line: str) -> None:
+def test_only_what_is_seeded_counts(line):
     _check(line)

@@ -1,9 +1,6 @@
 """The workers' token: in which forms it may be set, and that it is never shown."""
 
-from __future__ import annotations
-
 import base64
-from pathlib import Path
 
 import pytest
 from hypothesis import given
@@ -18,7 +15,7 @@ good = st.binary(min_size=16, max_size=64).filter(lambda token: len(set(token)) 
 
 
 @given(good)
-def test_each_form_of_a_token_is_the_same_token(token: bytes) -> None:
+def test_each_form_of_a_token_is_the_same_token(token):
     standard, urls = base64.b64encode(token).decode(), base64.urlsafe_b64encode(token).decode()
     assert parse(token.hex()) == parse(f" {token.hex().upper()}\n") == token.hex()
     for text in (standard, urls, standard.rstrip("="), urls.rstrip("=")):
@@ -37,7 +34,7 @@ def test_each_form_of_a_token_is_the_same_token(token: bytes) -> None:
         ("x" * 2000, "longer than 1024 characters"),
     ],
 )
-def test_a_malformed_token_is_refused_and_not_repeated(text: str, why: str) -> None:
+def test_a_malformed_token_is_refused_and_not_repeated(text, why):
     with pytest.raises(UsageError) as caught:
         resolve("bench", {}, {VARIABLE: text}, None)
     said = str(caught.value)
@@ -48,25 +45,25 @@ def test_a_malformed_token_is_refused_and_not_repeated(text: str, why: str) -> N
     assert caught.value.exit_code == 2
 
 
-def test_the_token_is_never_shown(tmp_path: Path) -> None:
+def test_the_token_is_never_shown(tmp_path):
     resolved = resolve("worker", {"master": "here:1"}, {VARIABLE: TOKEN}, tmp_path / "config.toml")
     assert resolved.settings.worker_token == TOKEN
     assert TOKEN not in resolved.explain() + repr(resolved) + repr(resolved.settings) + str(resolved.settings.public())
     assert "worker-token" in resolved.explain()
 
 
-def test_it_stands_in_no_file(tmp_path: Path) -> None:
+def test_it_stands_in_no_file(tmp_path):
     file = tmp_path / "config.toml"
     file.write_text(f'worker-token = "{TOKEN}"\n')
     with pytest.raises(UsageError, match="the key 'worker-token' is not known"):
         resolve("bench", {}, {}, file)
 
 
-def test_a_program_makes_one_of_its_own() -> None:
+def test_a_program_makes_one_of_its_own():
     assert parse(of_this_program()) == of_this_program()
 
 
-def test_a_workers_nodes_are_its_own_setting() -> None:
+def test_a_workers_nodes_are_its_own_setting():
     """They do not contradict a demo cluster that the environment asks for."""
     environ = {"CONFMAN_BENCH_DEMO": "1", "CONFMAN_BENCH_NODES": "http://10.0.0.1:1"}
     assert resolve("worker", {"master": "here:1"}, environ, None).settings.nodes == "http://10.0.0.1:1"

@@ -1,7 +1,5 @@
 """A JSON list in pieces."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 
@@ -18,7 +16,7 @@ VALUES = st.recursive(
 )
 
 
-def parsed(data: bytes, *cuts: int) -> list[Any]:
+def parsed(data, *cuts):
     parser = ListParser()
     items: list[Any] = []
     start = 0
@@ -30,9 +28,7 @@ def parsed(data: bytes, *cuts: int) -> list[Any]:
 
 
 @given(st.lists(VALUES, max_size=5), st.sampled_from([None, 1]), st.booleans(), st.data())
-def test_the_items_do_not_depend_on_the_pieces(
-    items: list[Any], indent: int | None, ascii_only: bool, data: st.DataObject
-) -> None:
+def test_the_items_do_not_depend_on_the_pieces(items, indent, ascii_only, data):
     body = json.dumps(items, indent=indent, ensure_ascii=ascii_only).encode("utf-8", "surrogatepass")
     try:
         body.decode()
@@ -47,14 +43,14 @@ def test_the_items_do_not_depend_on_the_pieces(
     [b"", b"{}", b"<html>", b"[", b"[{}", b"[{},", b"[{},]", b"[,{}]", b"[{}{}]", b"[{}]]", b"[nul]", b"[{]}", b"\xff"],
 )
 @pytest.mark.parametrize("every", [1, 100])
-def test_answers_that_are_not_lists_are_reported(body: bytes, every: int) -> None:
+def test_answers_that_are_not_lists_are_reported(body, every):
     with pytest.raises(ValueError, match=r".+"):
         parsed(body, *range(0, len(body), every))
 
 
 @given(st.binary(max_size=40))
 @example(b"[]")
-def test_any_bytes_are_a_list_or_not(body: bytes) -> None:
+def test_any_bytes_are_a_list_or_not(body):
     try:
         expected = json.loads(body.decode())
     except (ValueError, RecursionError):
@@ -66,7 +62,7 @@ def test_any_bytes_are_a_list_or_not(body: bytes) -> None:
             parsed(body)
 
 
-def test_an_item_without_an_end_is_given_up() -> None:
+def test_an_item_without_an_end_is_given_up():
     endless = b'["' + b"x" * (ITEM_CHARACTERS + 65536)
     with pytest.raises(ValueError, match="Unterminated"):
         parsed(endless, *range(0, len(endless), 1 << 20))

@@ -1,12 +1,8 @@
 """After a run: the graphs hold it, and one line says what came of it; after the program, the terminal does."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
-from textual.pilot import Pilot
 
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.write_verdict import Breach, BrokenKey, Verification
@@ -25,7 +21,7 @@ from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.run_screen import finish
 from tests.support import screen_story
 from tests.support.fake_session import FakeSession
-from tests.support.screen import ScreenUnderTest, TestClock, make_app, open_screen
+from tests.support.screen import TestClock, make_app, open_screen
 from tests.support.waiting import until
 
 START = screen_story.START
@@ -33,7 +29,7 @@ END = START + 61
 SIZES = [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 50)])]
 
 
-def ended(name: str = "write-10u") -> ScenarioEnded:
+def ended(name="write-10u"):
     """The run of the story, with the election in it."""
     result = screen_story.result(name, 10, START + 46, END, failures=12)
     fault = Fault(FaultKind.KILL, screen_story.NODES[0], START + 50.3)
@@ -41,7 +37,7 @@ def ended(name: str = "write-10u") -> ScenarioEnded:
     return ScenarioEnded(replace(result, elections=elections, outages=outages_by_elections(elections)))
 
 
-async def after(board: ScreenUnderTest, seconds: float) -> None:
+async def after(board, seconds):
     """The story's run has ended, and so long ago."""
     await board.play(screen_story.election_run(START))
     board.clock.now = END
@@ -52,7 +48,7 @@ async def after(board: ScreenUnderTest, seconds: float) -> None:
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("size", SIZES)
-async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size: tuple[int, int], tmp_path: Path) -> None:
+async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size, tmp_path):
     async with open_screen(tmp_path, size, found=False) as board:
         await after(board, 600.0)
         text = board.text()
@@ -68,7 +64,7 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size: tup
 
 
 @pytest.mark.heavy
-async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_path: Path) -> None:
+async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
         said = "✓ write-10u passed · 205.9 req/s · p99 120 ms · 12 failed · 1 election · 1.62 s without writes · 0 lost"
@@ -77,7 +73,7 @@ async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_
 
 
 @pytest.mark.heavy
-async def test_a_late_phantom_changes_the_verdict_the_row_and_the_exit_code(tmp_path: Path) -> None:
+async def test_a_late_phantom_changes_the_verdict_the_row_and_the_exit_code(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
         late = BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM, {screen_story.NODES[0]: "a refused value"})
@@ -89,7 +85,7 @@ async def test_a_late_phantom_changes_the_verdict_the_row_and_the_exit_code(tmp_
 
 
 @pytest.mark.heavy
-async def test_something_new_takes_its_place(tmp_path: Path) -> None:
+async def test_something_new_takes_its_place(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
         await board.emit(
@@ -101,7 +97,7 @@ async def test_something_new_takes_its_place(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_changes_of_the_cluster_are_shown_at_once_and_the_graphs_stay(tmp_path: Path) -> None:
+async def test_changes_of_the_cluster_are_shown_at_once_and_the_graphs_stay(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 600.0)
         await board.emit(FaultCaused(Fault(FaultKind.KILL, screen_story.NODES[1], board.clock.now)))
@@ -111,7 +107,7 @@ async def test_changes_of_the_cluster_are_shown_at_once_and_the_graphs_stay(tmp_
 
 
 @pytest.mark.heavy
-async def test_a_person_who_looks_elsewhere_is_not_moved(tmp_path: Path) -> None:
+async def test_a_person_who_looks_elsewhere_is_not_moved(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.play(screen_story.election_run(START))
         await board.press("plus", "plus", "left")
@@ -124,7 +120,7 @@ async def test_a_person_who_looks_elsewhere_is_not_moved(tmp_path: Path) -> None
         assert board.app.window.live, "the same run is not shown again by itself"
 
 
-def test_a_fitted_window_can_be_left_by_every_key() -> None:
+def test_a_fitted_window_can_be_left_by_every_key():
     window = TimeWindow(60.0)
     window.fit("write-10u", 1000.0, 1020.0)
     assert window.fitted
@@ -146,7 +142,7 @@ def test_a_fitted_window_can_be_left_by_every_key() -> None:
     assert window.axis(2000.0).end < 1020.0
 
 
-def test_a_held_view_keeps_the_run_while_another_begins() -> None:
+def test_a_held_view_keeps_the_run_while_another_begins():
     window = TimeWindow(60.0)
     window.fit("write-10u", 1000.0, 1020.0)
     window.hold(1100.0)
@@ -157,7 +153,7 @@ def test_a_held_view_keeps_the_run_while_another_begins() -> None:
 
 
 @pytest.mark.heavy
-async def test_a_drills_verdict_is_its_own(tmp_path: Path) -> None:
+async def test_a_drills_verdict_is_its_own(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.play(screen_story.election_run(START))
         over = DrillEnded((), Verification(acknowledged=10, checked=10), "5 of 5 rounds judged")
@@ -177,16 +173,16 @@ async def test_a_drills_verdict_is_its_own(tmp_path: Path) -> None:
 class Farewell:
     """What the terminal shows after a screen that was left."""
 
-    def __init__(self, folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    def __init__(self, folder, capsys, monkeypatch):
         self.folder, self.capsys, self.monkeypatch = folder, capsys, monkeypatch
 
-    def __call__(self, *, ran: bool, left: str = "") -> str:
+    def __call__(self, *, ran, left=""):
         """After a run, and with something that the session said while it ended."""
         session, clock = FakeSession(), TestClock()
         session.notice_at_end = left
         app = make_app(self.folder, session, clock)
 
-        async def use(pilot: Pilot[object]) -> None:
+        async def use(pilot):
             for event in screen_story.found():
                 session.emit(event)
             if ran:
@@ -204,22 +200,22 @@ class Farewell:
 
 
 @pytest.fixture
-def farewell(tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> Farewell:
+def farewell(tmp_path, capsys, monkeypatch):
     return Farewell(tmp_path, capsys, monkeypatch)
 
 
-def test_leaving_prints_one_line_of_what_ran(farewell: Farewell) -> None:
+def test_leaving_prints_one_line_of_what_ran(farewell):
     (line,) = farewell(ran=True).splitlines()
     assert line.startswith("confman-tui: read-1u passed: ")
     assert "; write-10u passed: 205.9 req/s, p99 120 ms, 12 of 3,100 requests failed, 1 election (" in line
     assert line.endswith(f"files in {farewell.folder}")
 
 
-def test_leaving_names_the_data_that_could_not_be_removed(farewell: Farewell) -> None:
+def test_leaving_names_the_data_that_could_not_be_removed(farewell):
     left = "cleaning failed (no leader): 5 namespaces stay on the cluster"
     assert farewell(ran=False, left=left) == f"confman-tui: {left}\n"
     assert farewell(ran=True, left=left).endswith(f"; {left}\n")
 
 
-def test_leaving_when_nothing_ran_says_nothing(farewell: Farewell) -> None:
+def test_leaving_when_nothing_ran_says_nothing(farewell):
     assert farewell(ran=False) == ""

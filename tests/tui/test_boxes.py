@@ -1,9 +1,6 @@
 """Every size from the list, with the real app: each region inside the screen, none over another, no word cut."""
 
-from __future__ import annotations
-
 import re
-from pathlib import Path
 
 import pytest
 from textual.geometry import Region
@@ -11,12 +8,12 @@ from textual.widget import Widget
 
 from confman_tui.tui.base_app import Panes
 from tests.support import screen_story
-from tests.support.screen import ScreenUnderTest, open_screen
+from tests.support.screen import open_screen
 
 SIZES = [(width, height) for width in (60, 80, 100, 120, 160, 200) for height in (20, 24, 40, 60)]
 
 
-def panes(board: ScreenUnderTest) -> dict[str, Widget]:
+def panes(board):
     """The panes that show something now, by id."""
     dashboard = board.app.dashboard
     every = (
@@ -27,12 +24,12 @@ def panes(board: ScreenUnderTest) -> dict[str, Widget]:
     return {str(pane.id or f"card{index}"): pane for index, pane in enumerate(every) if shown(pane)}
 
 
-def shown(pane: Widget) -> bool:
+def shown(pane):
     """Whether it and all that holds it are displayed."""
     return all(node.display for node in pane.ancestors_with_self if isinstance(node, Widget))
 
 
-def check_boxes(board: ScreenUnderTest, width: int, height: int, nodes: int) -> None:
+def check_boxes(board, width, height, nodes):
     """All regions lie on the screen, apart from one another, and those that must stand do."""
     dashboard = board.app.dashboard
     made = dashboard.plan
@@ -62,7 +59,7 @@ def check_boxes(board: ScreenUnderTest, width: int, height: int, nodes: int) -> 
 _WORD = re.compile(r"[A-Za-z][A-Za-z-]{2,}")
 
 
-def words(board: ScreenUnderTest) -> set[str]:
+def words(board):
     """All words of three letters and more in the panes of text (graphs and timeline have tests of their own)."""
     found: set[str] = set()
     lines = board.lines()
@@ -80,7 +77,7 @@ SHORT_FORMS = {"other", "graph", "entries", "before", "theme", "picture"}
 
 
 @pytest.mark.heavy
-async def test_every_size_keeps_its_boxes_apart_and_its_words_whole(tmp_path: Path) -> None:
+async def test_every_size_keeps_its_boxes_apart_and_its_words_whole(tmp_path):
     async with open_screen(tmp_path, (200, 60), found=False) as board:
         await board.play(screen_story.election_run(screen_story.START))
         await board.pilot.pause()
@@ -102,7 +99,7 @@ async def test_every_size_keeps_its_boxes_apart_and_its_words_whole(tmp_path: Pa
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("nodes", [1, 5, 9])
-async def test_one_to_nine_nodes_fit(tmp_path: Path, nodes: int) -> None:
+async def test_one_to_nine_nodes_fit(tmp_path, nodes):
     async with open_screen(tmp_path, (200, 60), found=False) as board:
         board.clock.now = screen_story.START + 3
         await board.emit(*screen_story.found(screen_story.nodes_of(nodes)))
@@ -114,7 +111,7 @@ async def test_one_to_nine_nodes_fit(tmp_path: Path, nodes: int) -> None:
             check_boxes(board, width, height, nodes)
 
 
-async def test_below_the_least_size_lanes_and_the_running_row_are_left(tmp_path: Path) -> None:
+async def test_below_the_least_size_lanes_and_the_running_row_are_left(tmp_path):
     async with open_screen(tmp_path, (50, 14), found=False) as board:
         await board.play(screen_story.election_run(screen_story.START))
         board.app.draw(Panes.ALL)
@@ -125,7 +122,7 @@ async def test_below_the_least_size_lanes_and_the_running_row_are_left(tmp_path:
 
 
 @pytest.mark.heavy
-async def test_a_resize_during_a_run_keeps_what_is_shown(tmp_path: Path) -> None:
+async def test_a_resize_during_a_run_keeps_what_is_shown(tmp_path):
     async with open_screen(tmp_path, (120, 40), found=False) as board:
         await board.play(screen_story.election_run(screen_story.START))
         for size in ((60, 20), (200, 60), (40, 10), (80, 24), (120, 40)):

@@ -1,9 +1,6 @@
 """How a run compares with the one before it, in the scenario table."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -13,10 +10,10 @@ from confman_tui.tui.colours import Look
 from confman_tui.tui.widgets.change import change_style, change_words
 from confman_tui.tui.widgets.scenario_table import columns_for
 from tests.support import screen_story
-from tests.support.screen import ScreenUnderTest, open_screen
+from tests.support.screen import open_screen
 
 
-def change(share: float, noise: float | None) -> Change:
+def change(share, noise):
     return Change("rps", 100.0, 100.0 * (1 + share), share, noise)
 
 
@@ -31,13 +28,13 @@ def change(share: float, noise: float | None) -> Change:
         (change(99.0, 0.01), "↑>+999 %", False),
     ],
 )
-def test_noise_is_grey_and_a_difference_has_an_arrow(made: Change, words: str, grey: bool) -> None:
+def test_noise_is_grey_and_a_difference_has_an_arrow(made, words, grey):
     look = Look(True)
     assert change_words(made) == words
     assert (change_style(made, look) == look.dim) is grey
 
 
-async def ended(board: ScreenUnderTest, comparison: Comparison | None) -> None:
+async def ended(board, comparison):
     at = board.clock.now
     result = screen_story.result("write-10u", 10, at, at + 15)
     await board.emit(
@@ -48,7 +45,7 @@ async def ended(board: ScreenUnderTest, comparison: Comparison | None) -> None:
     )
 
 
-async def test_the_table_or_the_row_in_its_place_shows_it(tmp_path: Path) -> None:
+async def test_the_table_or_the_row_in_its_place_shows_it(tmp_path):
     async with open_screen(tmp_path) as board:
         await ended(board, None)
         assert " change" not in board.text()
@@ -62,7 +59,7 @@ async def test_the_table_or_the_row_in_its_place_shows_it(tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize("width", [52, 72, 120])
-def test_the_column_fits_and_comes_only_when_there_is_something_to_compare(width: int) -> None:
+def test_the_column_fits_and_comes_only_when_there_is_something_to_compare(width):
     assert "change" not in [column.title for column in columns_for(width)]
     chosen = columns_for(width, compared=True)
     assert 3 + sum(column.width + 1 for column in chosen) <= width

@@ -1,21 +1,17 @@
 """Colours of states, messages and terms are readable on dark and light backgrounds, and colour-blind people can
 distinguish them."""
 
-from __future__ import annotations
-
 from itertools import combinations
-from pathlib import Path
 
 import pytest
 from rich.color import ColorSystem
-from textual.geometry import Region
 
 from confman_tui.cluster.states import NodeState
 from confman_tui.tui.charts.palette import term_color
 from confman_tui.tui.colours import Look
 from tests.support import screen_story
 from tests.support.colour_vision import EYES, GROUNDS, contrast, distance
-from tests.support.screen import ScreenUnderTest, open_screen
+from tests.support.screen import open_screen
 
 LEAST_DISTANCE = 14.0
 """Least distance in CIELAB (CIE76); 2.3 is just noticeable side by side."""
@@ -27,7 +23,7 @@ FRAME = set("╭╮╰╯─│▁▔▎▊")
 
 @pytest.mark.parametrize("eye", EYES)
 @pytest.mark.parametrize("dark", [True, False])
-def test_important_colours_can_be_distinguished(eye: str, dark: bool) -> None:
+def test_important_colours_can_be_distinguished(eye, dark):
     look = Look(dark)
     meanings = {
         "serves": look.state(NodeState.LEADER),
@@ -44,14 +40,14 @@ def test_important_colours_can_be_distinguished(eye: str, dark: bool) -> None:
 
 @pytest.mark.parametrize("eye", EYES)
 @pytest.mark.parametrize("dark", [True, False])
-def test_a_term_can_be_distinguished_from_the_next(eye: str, dark: bool) -> None:
+def test_a_term_can_be_distinguished_from_the_next(eye, dark):
     for term in range(12):
         apart = distance(term_color(term, dark), term_color(term + 1, dark), eye)
         assert apart >= LEAST_DISTANCE, f"terms {term} and {term + 1}: {apart:.1f} to {eye}, dark {dark}"
 
 
 @pytest.mark.parametrize("dark", [True, False])
-def test_every_colour_can_be_read_on_its_ground(dark: bool) -> None:
+def test_every_colour_can_be_read_on_its_ground(dark):
     look = Look(dark)
     colors = {look.state(state) for state in NodeState} | {look.dim, look.text, look.good, look.warn, look.alarm}
     for color in colors | {term_color(term, dark) for term in range(6)}:
@@ -62,7 +58,7 @@ def test_every_colour_can_be_read_on_its_ground(dark: bool) -> None:
 
 
 @pytest.mark.heavy
-async def test_without_colour_everything_is_still_said(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_without_colour_everything_is_still_said(tmp_path, monkeypatch):
     monkeypatch.setenv("NO_COLOR", "1")
     async with open_screen(tmp_path) as board:
         await board.play(screen_story.election_run(screen_story.START))
@@ -81,7 +77,7 @@ async def test_without_colour_everything_is_still_said(tmp_path: Path, monkeypat
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("theme", ["ansi-dark", "ansi-light", "textual-light", "solarized-dark"])
-async def test_every_kind_of_theme_shows_the_same_words(tmp_path: Path, theme: str) -> None:
+async def test_every_kind_of_theme_shows_the_same_words(tmp_path, theme):
     async with open_screen(tmp_path, theme=theme) as board:
         await board.play(screen_story.election_run(screen_story.START))
         await board.drawn()
@@ -91,7 +87,7 @@ async def test_every_kind_of_theme_shows_the_same_words(tmp_path: Path, theme: s
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("theme", ["textual-dark", "textual-light"])
-async def test_sixteen_colours_leave_no_text_on_its_own_colour(tmp_path: Path, theme: str) -> None:
+async def test_sixteen_colours_leave_no_text_on_its_own_colour(tmp_path, theme):
     async with open_screen(tmp_path, theme=theme) as board:
         await board.play(screen_story.election_run(screen_story.START))
         await board.drawn()
@@ -103,7 +99,7 @@ async def test_sixteen_colours_leave_no_text_on_its_own_colour(tmp_path: Path, t
             assert board.at_home()
 
 
-def hidden_texts(board: ScreenUnderTest, box: Region) -> list[str]:
+def hidden_texts(board, box):
     """The texts in that part of the screen that have the colour of their ground where there are sixteen."""
     hidden = []
     for strip in board.app.screen._compositor.render_strips()[box.y : box.bottom]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from pathlib import Path
 
 import pytest
 from textual.events import MouseScrollDown
@@ -26,7 +25,7 @@ SIZES = [(60, 20), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80
 START = screen_story.START
 
 
-async def running(board: ScreenUnderTest) -> None:
+async def running(board):
     """A run goes on."""
     await board.emit(
         PhaseChanged(Phase.RUNNING, board.clock.now),
@@ -34,51 +33,51 @@ async def running(board: ScreenUnderTest) -> None:
     )
 
 
-async def _help(board: ScreenUnderTest) -> None:
+async def _help(board):
     await board.press("question_mark")
 
 
-async def _series(board: ScreenUnderTest) -> None:
+async def _series(board):
     await board.emit(SeriesEnded(result_samples.sweep()))
 
 
-async def _rounds(board: ScreenUnderTest) -> None:
+async def _rounds(board):
     await board.emit(*screen_story.drill(board.clock.now, rounds=8))
 
 
-async def _details(board: ScreenUnderTest) -> None:
+async def _details(board):
     await board.play(screen_story.election_run(START))
     board.app.show_details("write-10u")
 
 
-async def _events(board: ScreenUnderTest) -> None:
+async def _events(board):
     await board.play(screen_story.election_run(START))
     await board.app.push_screen(EventsDialog(board.app.state, board.clock, "l"))
     await until(lambda: str(board.app.screen.query_one("#events", Static).content) != "", "the events laid out")
 
 
-async def _quit(board: ScreenUnderTest) -> None:
+async def _quit(board):
     await running(board)
     await board.press("q")
 
 
-async def _tier(board: ScreenUnderTest) -> None:
+async def _tier(board):
     await board.press("y")
 
 
-async def _overrides(board: ScreenUnderTest) -> None:
+async def _overrides(board):
     await board.press("u")
 
 
-async def _fault(board: ScreenUnderTest) -> None:
+async def _fault(board):
     await board.press("f")
 
 
-async def _drill(board: ScreenUnderTest) -> None:
+async def _drill(board):
     await board.press("e")
 
 
-async def _sweep(board: ScreenUnderTest) -> None:
+async def _sweep(board):
     await board.press("n")
 
 
@@ -89,7 +88,7 @@ ASK: list[Open] = [_quit, _tier, _overrides, _fault, _drill, _sweep]
 """Dialogs that ask for something."""
 
 
-def last_line(board: ScreenUnderTest) -> Region:
+def last_line(board):
     """The last line of the lowest widget in the dialog's box, on the screen or beyond its edge."""
     box = board.app.screen.query_one(Box)
     inside = [item for item in box.query(Widget) if item.display and item.region.area]
@@ -97,13 +96,13 @@ def last_line(board: ScreenUnderTest) -> Region:
     return Region(box.region.x, lowest - 1, box.region.width, 1)
 
 
-def seen(board: ScreenUnderTest) -> bool:
+def seen(board):
     """Whether the last line stands on the screen."""
     width, height = board.app.size
     return Region(0, 0, width, height).contains_region(last_line(board))
 
 
-async def drawn(board: ScreenUnderTest) -> Box:
+async def drawn(board):
     """The box of the dialog that is open, laid out."""
     assert isinstance(board.app.screen, Dialog)
     for _ in range(3):
@@ -111,7 +110,7 @@ async def drawn(board: ScreenUnderTest) -> Box:
     return board.app.screen.query_one(Box)
 
 
-async def reach_the_end(board: ScreenUnderTest, opened: Open) -> None:
+async def reach_the_end(board, opened):
     """Open the dialog, go to its last line by keys and then by the wheel, and close it."""
     width, height = board.app.size
     await opened(board)
@@ -138,14 +137,14 @@ async def reach_the_end(board: ScreenUnderTest, opened: Open) -> None:
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("size", SIZES)
-async def test_the_last_line_is_reached_by_keys_and_by_the_wheel(size: tuple[int, int], tmp_path: Path) -> None:
+async def test_the_last_line_is_reached_by_keys_and_by_the_wheel(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         for opened in (_help, _tier, _overrides, _drill, _sweep, _fault, _series, _rounds, _details, _events, _quit):
             await reach_the_end(board, opened)
 
 
 @pytest.mark.heavy
-async def test_a_picture_and_a_copy_are_taken_of_a_dialog(tmp_path: Path) -> None:
+async def test_a_picture_and_a_copy_are_taken_of_a_dialog(tmp_path):
     async with open_screen(tmp_path, (80, 24)) as board:
         for opened in READ:
             await opened(board)
@@ -164,7 +163,7 @@ async def test_a_picture_and_a_copy_are_taken_of_a_dialog(tmp_path: Path) -> Non
             assert board.at_home()
 
 
-async def test_a_letter_in_a_field_is_text_and_f2_still_takes_a_picture(tmp_path: Path) -> None:
+async def test_a_letter_in_a_field_is_text_and_f2_still_takes_a_picture(tmp_path):
     async with open_screen(tmp_path, (80, 24)) as board:
         await board.press("u", "c")
         assert board.app.screen.query_one("#users", Input).value == "c"
@@ -173,7 +172,7 @@ async def test_a_letter_in_a_field_is_text_and_f2_still_takes_a_picture(tmp_path
 
 
 @pytest.mark.heavy
-async def test_dialogs_take_the_keys_in_force(tmp_path: Path) -> None:
+async def test_dialogs_take_the_keys_in_force(tmp_path):
     async with open_screen(tmp_path, keymap={"help": "m", "copy": "k", "kill": "c", "rounds": "z"}) as board:
         await board.press("m")
         assert isinstance(board.app.screen, HelpDialog)
@@ -188,7 +187,7 @@ async def test_dialogs_take_the_keys_in_force(tmp_path: Path) -> None:
         assert board.at_home()
 
 
-async def test_a_second_interrupt_leaves_and_stacks_no_question(tmp_path: Path) -> None:
+async def test_a_second_interrupt_leaves_and_stacks_no_question(tmp_path):
     async with open_screen(tmp_path) as board:
         await running(board)
         await board.press("ctrl+c")
@@ -199,7 +198,7 @@ async def test_a_second_interrupt_leaves_and_stacks_no_question(tmp_path: Path) 
 
 
 @pytest.mark.heavy
-async def test_an_interrupt_closes_any_other_dialog(tmp_path: Path) -> None:
+async def test_an_interrupt_closes_any_other_dialog(tmp_path):
     async with open_screen(tmp_path) as board:
         for key in ("question_mark", "y", "u", "o"):
             await board.press(key)

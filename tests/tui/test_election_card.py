@@ -1,20 +1,17 @@
 """An election's card: one bar to scale, each step's seconds, and no line of the log that repeats them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
-from confman_tui.cluster.elections import Election, ElectionCause, Fault, FaultKind
+from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, FactObserved
 from confman_tui.tui import election_card
 from confman_tui.tui.charts.palette import role_colors
 from confman_tui.tui.colours import Look
 from confman_tui.tui.log import Topic
-from confman_tui.tui.state import UiState, initial
+from confman_tui.tui.state import initial
 from confman_tui.tui.updates import apply
 from tests.support import screen_story
 from tests.support.screen import open_screen
@@ -25,11 +22,11 @@ NAMES = {NODES[0]: ":6100", NODES[1]: ":6200", NODES[2]: ":6300"}
 LOOK = Look(True)
 
 
-def measured() -> Election:
+def measured():
     return screen_story.election(Fault(FaultKind.KILL, NODES[0], T + 50.3), T)
 
 
-def played(until: float = 1e12) -> UiState:
+def played(until=1e12):
     state = initial([])
     for at, event in screen_story.election_run(T):
         if at > until:
@@ -38,7 +35,7 @@ def played(until: float = 1e12) -> UiState:
     return state
 
 
-def test_the_bar_is_to_scale_and_each_step_has_its_seconds() -> None:
+def test_the_bar_is_to_scale_and_each_step_has_its_seconds():
     election = measured()
     bar = election_card.bar(election, 48, LOOK)
     runs = {glyph: bar.plain.count(glyph) for glyph in "░▒▓█▃"}
@@ -51,7 +48,7 @@ def test_the_bar_is_to_scale_and_each_step_has_its_seconds() -> None:
     assert election_card.bar(election, 48, LOOK, whole_s=4.8).cell_length == 24, "to the scale of others"
 
 
-def test_a_step_that_polls_showed_after_the_first_write_does_not_lengthen_the_outage() -> None:
+def test_a_step_that_polls_showed_after_the_first_write_does_not_lengthen_the_outage():
     late = replace(measured(), serving_s=2.0, recover90_s=None, first_write_s=1.6)
     bar = election_card.bar(late, 32, LOOK)
     assert "█" not in bar.plain
@@ -59,7 +56,7 @@ def test_a_step_that_polls_showed_after_the_first_write_does_not_lengthen_the_ou
     assert "elected 2.00 s" in election_card.step_words(late, 200, LOOK)[0].plain
 
 
-def test_an_election_in_progress_grows_and_names_its_next_step() -> None:
+def test_an_election_in_progress_grows_and_names_its_next_step():
     so_far = replace(
         measured(), new_leader=None, claim_s=None, serving_s=None, agree_s=None, first_write_s=None, recover90_s=None,
         without_writes_s=None,
@@ -70,7 +67,7 @@ def test_an_election_in_progress_grows_and_names_its_next_step() -> None:
     assert lines[2].plain.strip() == "░ leader lost 0.10 s  ▒ new one named …"
 
 
-def test_an_election_without_an_injected_fault_shows_its_cause() -> None:
+def test_an_election_without_an_injected_fault_shows_its_cause():
     why = "the old leader answered all 12 polls of the 3 s before, the slowest after 2 ms"
     spurious = replace(measured(), fault=None, cause=ElectionCause.SPURIOUS, evidence=why)
     lines = [line.plain.strip() for line in election_card.card(spurious, NAMES, 60, LOOK)]
@@ -83,26 +80,26 @@ def test_an_election_without_an_injected_fault_shows_its_cause() -> None:
     assert election_card.card(gone, NAMES, 60, LOOK)[0].plain.startswith(":6100 gone → :6200, term 7")
 
 
-def test_a_leader_that_was_lost_for_a_while_and_leads_on_is_no_election() -> None:
+def test_a_leader_that_was_lost_for_a_while_and_leads_on_is_no_election():
     stall = replace(measured(), fault=None, new_leader=NODES[0], term_after=6)
     assert election_card.card(stall, NAMES, 60, LOOK)[0].plain.startswith(":6100 lost → leads on, term 6 · 1.62 s")
     assert election_card.text(stall, NAMES).startswith(":6100 lost → leads on, term 6: 1.62 s without writes")
 
 
-def test_no_line_of_a_card_is_wider_than_its_place() -> None:
+def test_no_line_of_a_card_is_wider_than_its_place():
     for width in range(24, 130):
         for line in election_card.card(measured(), NAMES, width, LOOK):
             assert line.cell_length <= width
         assert election_card.one_line(measured(), NAMES, width, LOOK).cell_length <= width
 
 
-def test_the_steps_are_distinct_without_colour() -> None:
+def test_the_steps_are_distinct_without_colour():
     assert len({glyph for _, glyph, _ in election_card.STEPS}) == len(election_card.STEPS)
     spans = {str(style) for _, _, style in election_card.bar(measured(), 48, LOOK).spans}
     assert spans == {role_colors(True)["band"], role_colors(True)["good"]}
 
 
-def test_the_log_has_one_card_in_place_of_the_lines_that_repeat_it() -> None:
+def test_the_log_has_one_card_in_place_of_the_lines_that_repeat_it():
     state = played()
     every = state.log.newest_first(None)
     texts = [line.text for line in every]
@@ -124,14 +121,14 @@ def test_the_log_has_one_card_in_place_of_the_lines_that_repeat_it() -> None:
     assert "kill :6100 (you)" in [line.text for line in state.log.newest_first(Topic.FAULTS)]
 
 
-def test_events_of_other_nodes_are_not_folded_into_the_card() -> None:
+def test_events_of_other_nodes_are_not_folded_into_the_card():
     state = played()
     other = Fact(FactKind.NODE_DOWN, T + 51.0, NODES[2], detail="connection refused")
     apply(state, FactObserved(other), T + 53)
     assert ":6300 down (connection refused)" in [line.text for line in state.log.newest_first(None)]
 
 
-def test_an_election_has_one_card_from_its_first_step_to_its_recovery() -> None:
+def test_an_election_has_one_card_from_its_first_step_to_its_recovery():
     state = played(until=T + 50)
     done = measured()
     lost = replace(done, new_leader=None, claim_s=None, serving_s=None, agree_s=None, first_write_s=None,
@@ -149,7 +146,7 @@ def test_an_election_has_one_card_from_its_first_step_to_its_recovery() -> None:
 
 
 @pytest.mark.heavy
-async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwards(tmp_path: Path) -> None:
+async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwards(tmp_path):
     async with open_screen(tmp_path, (120, 40), found=False) as board:
         lost = replace(measured(), new_leader=None, claim_s=None, serving_s=None, agree_s=None, first_write_s=None,
                        recover90_s=None, without_writes_s=None)  # fmt: skip
@@ -169,7 +166,7 @@ async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwar
 
 
 @pytest.mark.heavy
-async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path: Path) -> None:
+async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path):
     async with open_screen(tmp_path, (120, 40)) as board:
         await board.emit(*screen_story.drill(T, rounds=3))
         await board.drawn()
@@ -180,7 +177,7 @@ async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path: Path) -> 
 
 
 @pytest.mark.heavy
-async def test_a_large_screen_has_the_last_elections_and_a_histogram(tmp_path: Path) -> None:
+async def test_a_large_screen_has_the_last_elections_and_a_histogram(tmp_path):
     async with open_screen(tmp_path, (200, 50)) as board:
         assert "none yet: k kills the leader, e measures several in a row" in board.text()
         await board.play(screen_story.election_run(T))
@@ -203,7 +200,7 @@ async def test_a_large_screen_has_the_last_elections_and_a_histogram(tmp_path: P
 
 
 @pytest.mark.heavy
-async def test_the_panes_of_a_large_screen_are_only_drawn_after_a_change(tmp_path: Path) -> None:
+async def test_the_panes_of_a_large_screen_are_only_drawn_after_a_change(tmp_path):
     async with open_screen(tmp_path, (200, 50)) as board:
         await board.play(screen_story.election_run(T))
         await board.drawn()
@@ -211,7 +208,7 @@ async def test_the_panes_of_a_large_screen_are_only_drawn_after_a_change(tmp_pat
         request = board.app.renderer.request
         histogram = board.app.dashboard.histogram
 
-        def note(key: str, *rest: object, **options: object) -> None:
+        def note(key, *rest, **options):
             asked.append(key)
             request(key, *rest, **options)  # type: ignore[arg-type]
 
@@ -219,7 +216,7 @@ async def test_the_panes_of_a_large_screen_are_only_drawn_after_a_change(tmp_pat
         built = 0
         build = board.app.dashboard.elections.build
 
-        def count(*arguments: object) -> object:
+        def count(*arguments):
             nonlocal built
             built += 1
             return build(*arguments)  # type: ignore[arg-type]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 from hypothesis import given
@@ -42,12 +41,12 @@ WAYS: dict[str, Callable[[object], object]] = {
 """What counts of the settings, or of the dialog's answer."""
 
 
-def read_alike(dialog: AskDialog[object], key: str, file: Path) -> None:
+def read_alike(dialog, key, file):
     """Each value, in each field of this dialog."""
     fields = {str(item.id): item for item in dialog.query(Input)}
     assert set(fields) == set(DIALOGS[key])
 
-    def read(source: str, way: Callable[[], object]) -> object:
+    def read(source, way):
         """The value, or what is wrong with it."""
         try:
             return WAYS[key](way())
@@ -56,7 +55,7 @@ def read_alike(dialog: AskDialog[object], key: str, file: Path) -> None:
             return (start, sentence.replace("--", ""))
 
     @given(st.sampled_from(DIALOGS[key]), TEXTS)
-    def hold(name: str, text: str) -> None:
+    def hold(name, text):
         for other, field in fields.items():
             field.value = text if other == name else ""
         variable = str(BY_NAME[name].env)
@@ -69,7 +68,7 @@ def read_alike(dialog: AskDialog[object], key: str, file: Path) -> None:
     hold()
 
 
-async def test_flag_environment_file_and_dialog_read_each_value_alike(tmp_path: Path) -> None:
+async def test_flag_environment_file_and_dialog_read_each_value_alike(tmp_path):
     async with open_screen(tmp_path) as board:
         for key in DIALOGS:
             await board.press(key)

@@ -1,16 +1,12 @@
 """What the screen says of the generator: ok, busy, the limit and why; the nodes' CPU; the means of a run."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
 from confman_tui.load.generator_use import GeneratorUse, Used
 from confman_tui.load.saturation import GeneratorBound, GeneratorSample
 from confman_tui.session.events import (
-    Event,
     GeneratorLimitReached,
     GeneratorWatched,
     Phase,
@@ -20,7 +16,7 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from tests.support import screen_story
-from tests.support.screen import ScreenUnderTest, open_screen
+from tests.support.screen import open_screen
 from tests.support.waiting import until
 
 REASON, ADVICE = "the load's thread used 97 % of a core", "--workers 1 or more, or fewer users"
@@ -32,25 +28,25 @@ USE = GeneratorUse(
 )
 
 
-def watched(at: float, **changes: object) -> GeneratorSample:
+def watched(at, **changes):
     """A reading in which each node takes another share of a core."""
     cpu = {node: 0.12 * (1 + index) for index, node in enumerate(screen_story.NODES)}
     base = GeneratorSample(at, 1.0, 0.6, 1.2, 0.001, 0.001, 0.0, cpu)
     return replace(base, **changes)  # type: ignore[arg-type]
 
 
-def started(now: float) -> list[Event]:
+def started(now):
     """A run of read-10u begins."""
     return [PhaseChanged(Phase.RUNNING, now), ScenarioStarted("read-10u", now, 10, 15.0, 100, 1024)]
 
 
-def second(now: float, *, limit: GeneratorBound | None = None, **changes: object) -> SampleRecorded:
+def second(now, *, limit=None, **changes):
     """A second of it."""
     sample = replace(screen_story.sample(now, 3000), **changes)  # type: ignore[arg-type]
     return SampleRecorded("read-10u", sample, screen_story.NODES[0], 6, watched(now), limit)
 
 
-async def saturated(board: ScreenUnderTest) -> None:
+async def saturated(board):
     """The generator has been the limit for 5 s."""
     now = board.clock.now
     events = [*started(now), GeneratorWatched(watched(now)), second(now, engine_cpu=0.97)]
@@ -64,7 +60,7 @@ async def saturated(board: ScreenUnderTest) -> None:
 @pytest.mark.parametrize(
     "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 50)])]
 )
-async def test_it_is_clear_at_once_who_is_the_limit(tmp_path: Path, size: tuple[int, int]) -> None:
+async def test_it_is_clear_at_once_who_is_the_limit(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await saturated(board)
         header = board.lines()[0]
@@ -87,13 +83,13 @@ async def test_it_is_clear_at_once_who_is_the_limit(tmp_path: Path, size: tuple[
             assert "▲ generator-bound: enter says why" in board.text()
 
 
-async def without_toasts(board: ScreenUnderTest) -> None:
+async def without_toasts(board):
     """Take the notes away that lie over the panes."""
     board.app.clear_notifications()
     await board.pilot.pause()
 
 
-async def test_a_second_over_a_limit_makes_it_busy(tmp_path: Path) -> None:
+async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
     async with open_screen(tmp_path) as board:
         now = board.clock.now
         await board.emit(*started(now), second(now, engine_cpu=0.2, hub_lag_s=0.004))
@@ -110,7 +106,7 @@ async def test_a_second_over_a_limit_makes_it_busy(tmp_path: Path) -> None:
         assert "generator ● ok" in board.lines()[0]
 
 
-async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path: Path) -> None:
+async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path):
     async with open_screen(tmp_path) as board:
         await saturated(board)
         await without_toasts(board)
@@ -126,7 +122,7 @@ async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path: Path) 
 
 
 @pytest.mark.heavy
-async def test_the_details_say_why_and_the_means(tmp_path: Path) -> None:
+async def test_the_details_say_why_and_the_means(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         now = board.clock.now
         result = replace(screen_story.result("read-10u", 10, now, now + 15), generator=USE, generator_bound=BOUND)
@@ -143,7 +139,7 @@ async def test_the_details_say_why_and_the_means(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_the_details_of_a_run_that_goes_on_give_the_last_second(tmp_path: Path) -> None:
+async def test_the_details_of_a_run_that_goes_on_give_the_last_second(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         now = board.clock.now
         late = second(now, engine_cpu=0.44, in_flight=7, oldest_in_flight_s=1.25, worker_cpu={"worker-1": 0.5})
@@ -158,7 +154,7 @@ async def test_the_details_of_a_run_that_goes_on_give_the_last_second(tmp_path: 
             assert part in words, part
 
 
-async def test_a_wide_header_shows_the_requests_in_flight(tmp_path: Path) -> None:
+async def test_a_wide_header_shows_the_requests_in_flight(tmp_path):
     async with open_screen(tmp_path, (200, 50)) as board:
         now = board.clock.now
         await board.emit(*started(now), second(now, in_flight=7, oldest_in_flight_s=1.25))
@@ -167,7 +163,7 @@ async def test_a_wide_header_shows_the_requests_in_flight(tmp_path: Path) -> Non
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("size", [(80, 24), (120, 40), (200, 50)])
-async def test_cards_show_the_nodes_cpu(tmp_path: Path, size: tuple[int, int]) -> None:
+async def test_cards_show_the_nodes_cpu(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.emit(GeneratorWatched(watched(board.clock.now)))
         for share in ("cpu 12 %", "cpu 24 %", "cpu 36 %"):
@@ -176,17 +172,17 @@ async def test_cards_show_the_nodes_cpu(tmp_path: Path, size: tuple[int, int]) -
         assert "cpu" not in board.text()
 
 
-async def test_the_session_is_given_how_late_the_screen_is(tmp_path: Path) -> None:
+async def test_the_session_is_given_how_late_the_screen_is(tmp_path):
     async with open_screen(tmp_path) as board:
         await until(lambda: board.session.screen_lag_s == 0.0004, "the lag is noted")
 
 
 @pytest.fixture
-def slow_screen(monkeypatch: pytest.MonkeyPatch) -> None:
+def slow_screen(monkeypatch):
     monkeypatch.setattr("tests.support.screen.NoLag.worst", lambda self: 0.3)
 
 
-async def test_a_slow_screen_is_reported_but_does_not_limit_the_load(tmp_path: Path, slow_screen: None) -> None:
+async def test_a_slow_screen_is_reported_but_does_not_limit_the_load(tmp_path, slow_screen):
     async with open_screen(tmp_path) as board:
         await board.emit(*started(board.clock.now), second(board.clock.now))
         assert "generator ● ok, the screen is 300 ms late" in board.lines()[0]

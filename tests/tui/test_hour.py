@@ -1,11 +1,7 @@
 """An hour of running with elections, fed in as fast as it goes: memory stays bounded, nothing is lost."""
 
-from __future__ import annotations
-
 import gc
-from collections.abc import Iterator
 from dataclasses import replace
-from pathlib import Path
 
 import psutil
 import pytest
@@ -15,7 +11,6 @@ from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.session.events import (
     ClusterChanged,
     ElectionMeasured,
-    Event,
     FactObserved,
     FaultCaused,
     SampleRecorded,
@@ -33,7 +28,7 @@ DRAWN_EVERY_S = 20
 LIMIT_BYTES = 20_000_000
 
 
-def second(base: float, number: int) -> Iterator[Event]:
+def second(base, number):
     """All events of one second: ten polls, five tellings of writes, a sample, now and then an election."""
     at = base + number
     term = 6 + number // ELECTION_EVERY_S
@@ -54,19 +49,19 @@ def second(base: float, number: int) -> Iterator[Event]:
         yield ElectionMeasured(replace(screen_story.election(fault, at - 50.3), origin=at))
 
 
-def resident() -> int:
+def resident():
     """Resident memory of this process, in bytes."""
     gc.collect()
     return int(psutil.Process().memory_info().rss)
 
 
 @pytest.mark.slow
-async def test_an_hour_with_elections_grows_by_less_than_20_mb(tmp_path: Path) -> None:
+async def test_an_hour_with_elections_grows_by_less_than_20_mb(tmp_path):
     async with open_screen(tmp_path) as board:
         base = board.clock.now
         board.session.emit(ScenarioStarted("write-10u", base, 10, None, 100, 1024))
 
-        async def feed(start: int, end: int) -> None:
+        async def feed(start, end):
             for number in range(start, end):
                 board.clock.now = base + number + 1
                 board.session.emit(*second(base, number))

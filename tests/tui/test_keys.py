@@ -1,16 +1,11 @@
 """Every key and every click does what it says, or says why not."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
-from rich.console import RenderableType
 from textual.actions import parse
 from textual.geometry import Region
-from textual.screen import Screen
 from textual.widgets import Input, OptionList
 
 from confman_tui.cluster.elections import Fault, FaultKind
@@ -47,15 +42,14 @@ from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.screens.tier import TierDialog
 from confman_tui.tui.textual_hacks import CellsUpdate
 from confman_tui.tui.widgets.cards import NodeCard
-from confman_tui.tui.widgets.lines import Lines
 from tests.support import screen_story
-from tests.support.screen import ScreenUnderTest, open_screen
+from tests.support.screen import open_screen
 from tests.support.waiting import until
 
 LEADER, FOLLOWER = screen_story.NODES[0], screen_story.NODES[1]
 
 
-async def running(board: ScreenUnderTest) -> None:
+async def running(board):
     """A scenario runs."""
     await board.emit(
         PhaseChanged(Phase.RUNNING, board.clock.now),
@@ -63,7 +57,7 @@ async def running(board: ScreenUnderTest) -> None:
     )
 
 
-async def test_each_scenarios_key_starts_it(tmp_path: Path) -> None:
+async def test_each_scenarios_key_starts_it(tmp_path):
     async with open_screen(tmp_path) as board:
         for scenario in CATALOGUE:
             await board.press(scenario.key)
@@ -71,14 +65,14 @@ async def test_each_scenarios_key_starts_it(tmp_path: Path) -> None:
         assert board.text().count("queued") == len(CATALOGUE)
 
 
-async def test_a_starts_the_suite_in_turn(tmp_path: Path) -> None:
+async def test_a_starts_the_suite_in_turn(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("a")
         assert board.asked("run_scenarios") == [("run_scenarios", tuple(s.name for s in suite()))]
         assert "5 to go" in board.text()
 
 
-async def test_s_stops_and_says_why_it_cannot(tmp_path: Path) -> None:
+async def test_s_stops_and_says_why_it_cannot(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("s")
         assert board.toasts() == ["There is nothing to stop."]
@@ -89,7 +83,7 @@ async def test_s_stops_and_says_why_it_cannot(tmp_path: Path) -> None:
         assert "stopping" in board.text()
 
 
-async def test_a_refused_key_names_the_running_activity(tmp_path: Path) -> None:
+async def test_a_refused_key_names_the_running_activity(tmp_path):
     async with open_screen(tmp_path) as board:
         await running(board)
         await board.press("e")
@@ -98,7 +92,7 @@ async def test_a_refused_key_names_the_running_activity(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_space_holds_the_view_while_collecting_goes_on(tmp_path: Path) -> None:
+async def test_space_holds_the_view_while_collecting_goes_on(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("space")
         await board.emit(*(event for _, event in screen_story.election_run(screen_story.START)))
@@ -118,7 +112,7 @@ async def test_space_holds_the_view_while_collecting_goes_on(tmp_path: Path) -> 
         assert ":6200  LEADER" in board.text()
 
 
-async def test_t_switches_the_graph_on_a_small_screen_only(tmp_path: Path) -> None:
+async def test_t_switches_the_graph_on_a_small_screen_only(tmp_path):
     async with open_screen(tmp_path, (80, 24)) as board:
         assert "throughput" in board.text()
         await board.press("t")
@@ -129,7 +123,7 @@ async def test_t_switches_the_graph_on_a_small_screen_only(tmp_path: Path) -> No
         assert board.toasts() == ["Both graphs are shown."]
 
 
-async def test_y_chooses_another_tier(tmp_path: Path) -> None:
+async def test_y_chooses_another_tier(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("y")
         assert isinstance(board.app.screen, TierDialog)
@@ -141,7 +135,7 @@ async def test_y_chooses_another_tier(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_u_sets_users_rate_seconds_and_payload(tmp_path: Path) -> None:
+async def test_u_sets_users_rate_seconds_and_payload(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("u")
         assert isinstance(board.app.screen, OverridesDialog)
@@ -161,14 +155,14 @@ async def test_u_sets_users_rate_seconds_and_payload(tmp_path: Path) -> None:
         assert board.asked("override")[-1] == ("override", None, None, 1024, 500.0)
 
 
-async def test_k_kills_the_leader_of_the_demo_cluster_at_once(tmp_path: Path) -> None:
+async def test_k_kills_the_leader_of_the_demo_cluster_at_once(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("k")
         await until(lambda: bool(board.asked("cause_fault")), "the fault")
         assert board.asked("cause_fault") == [("cause_fault", FaultKind.KILL, LEADER)]
 
 
-async def test_a_fault_that_must_be_confirmed_shows_its_target_as_text(tmp_path: Path) -> None:
+async def test_a_fault_that_must_be_confirmed_shows_its_target_as_text(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.needs_confirmation = True
         board.session.warning = "No quorum would be left."
@@ -185,7 +179,7 @@ async def test_a_fault_that_must_be_confirmed_shows_its_target_as_text(tmp_path:
         assert board.asked("cause_fault") == [("cause_fault", FaultKind.KILL, LEADER)]
 
 
-async def test_a_refused_fault_says_why(tmp_path: Path) -> None:
+async def test_a_refused_fault_says_why(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.refusal = "Port 6100 belongs to [another] user's process."
         await board.press("k")
@@ -193,14 +187,14 @@ async def test_a_refused_fault_says_why(tmp_path: Path) -> None:
         assert board.toasts() == ["Port 6100 belongs to [another] user's process."]
 
 
-async def test_faults_on_a_cluster_that_is_no_demo_need_the_flag(tmp_path: Path) -> None:
+async def test_faults_on_a_cluster_that_is_no_demo_need_the_flag(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.emit(*screen_story.found(demo=False))
         await board.press("k")
         assert board.toasts() == [NOT_ALLOWED]
 
 
-async def test_p_pauses_the_leader_and_resumes_it(tmp_path: Path) -> None:
+async def test_p_pauses_the_leader_and_resumes_it(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("p")
         await until(lambda: len(board.asked("cause_fault")) == 1, "the pause")
@@ -216,7 +210,7 @@ async def test_p_pauses_the_leader_and_resumes_it(tmp_path: Path) -> None:
         assert kinds == [FaultKind.PAUSE, FaultKind.RESUME]
 
 
-async def test_i_isolates_the_leader_and_r_revives(tmp_path: Path) -> None:
+async def test_i_isolates_the_leader_and_r_revives(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("r")
         assert board.toasts() == ["No node is down, paused or isolated by us."]
@@ -228,7 +222,7 @@ async def test_i_isolates_the_leader_and_r_revives(tmp_path: Path) -> None:
         assert board.asked("revive") == [("revive",)]
 
 
-async def test_r_and_f_bring_back_a_node_that_died_by_itself(tmp_path: Path) -> None:
+async def test_r_and_f_bring_back_a_node_that_died_by_itself(tmp_path):
     async with open_screen(tmp_path) as board:
         down = screen_story.view(board.clock.now, states={1: NodeState.REFUSED})
         await board.emit(ClusterChanged(down, 0.0))
@@ -239,7 +233,7 @@ async def test_r_and_f_bring_back_a_node_that_died_by_itself(tmp_path: Path) -> 
         assert board.asked("cause_fault") == [("cause_fault", FaultKind.RESTART, FOLLOWER)]
 
 
-async def test_f_offers_the_followers(tmp_path: Path) -> None:
+async def test_f_offers_the_followers(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("f")
         assert isinstance(board.app.screen, FaultDialog)
@@ -249,7 +243,7 @@ async def test_f_offers_the_followers(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_e_starts_the_drill_and_v_shows_it(tmp_path: Path) -> None:
+async def test_e_starts_the_drill_and_v_shows_it(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("v")
         assert board.toasts() == ["No drill has been run yet."]
@@ -270,7 +264,7 @@ async def test_e_starts_the_drill_and_v_shows_it(tmp_path: Path) -> None:
         assert isinstance(board.app.screen, RoundsDialog)
 
 
-async def test_a_drill_that_must_be_confirmed_is_described(tmp_path: Path) -> None:
+async def test_a_drill_that_must_be_confirmed_is_described(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.needs_confirmation = True
         await board.press("e", "enter")
@@ -284,7 +278,7 @@ async def test_a_drill_that_must_be_confirmed_is_described(tmp_path: Path) -> No
         assert board.asked("drill") == [("drill", FaultKind.KILL, 5)]
 
 
-async def test_e_asks_for_fault_and_rounds(tmp_path: Path) -> None:
+async def test_e_asks_for_fault_and_rounds(tmp_path):
     async with open_screen(tmp_path, drill_fault=FaultKind.PAUSE, drill_rounds=3) as board:
         await board.press("e", "down", "tab", "0", "enter")
         assert "rounds: 0 is outside 1 to 1000" in board.text()
@@ -304,9 +298,7 @@ async def test_e_asks_for_fault_and_rounds(tmp_path: Path) -> None:
     ],
     ids=["no demo", "two"],
 )
-async def test_the_drill_is_not_offered_where_it_is_refused(
-    change: dict[str, object], why: str, tmp_path: Path
-) -> None:
+async def test_the_drill_is_not_offered_where_it_is_refused(change, why, tmp_path):
     async with open_screen(tmp_path) as board:
         assert "e election drill" in board.text()
         await board.emit(replace(screen_story.configuration(), **change))  # type: ignore[arg-type]
@@ -316,7 +308,7 @@ async def test_the_drill_is_not_offered_where_it_is_refused(
         assert why in board.toasts()[-1]
 
 
-async def test_a_click_on_the_keys_of_all_scenarios_starts_nothing_by_itself(tmp_path: Path) -> None:
+async def test_a_click_on_the_keys_of_all_scenarios_starts_nothing_by_itself(tmp_path):
     async with open_screen(tmp_path) as board:
         place = board.lines()[-1].index("1–6 run")
         await board.pilot.click(board.app.dashboard.keys, offset=(place, 0))
@@ -329,7 +321,7 @@ async def test_a_click_on_the_keys_of_all_scenarios_starts_nothing_by_itself(tmp
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("size", [(60, 20), (120, 40)])
-async def test_enter_opens_the_details_whatever_has_the_focus(size: tuple[int, int], tmp_path: Path) -> None:
+async def test_enter_opens_the_details_whatever_has_the_focus(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         assert "enter details" not in board.text(), "nothing has run"
         await board.play(screen_story.election_run(screen_story.START))
@@ -343,7 +335,7 @@ async def test_enter_opens_the_details_whatever_has_the_focus(size: tuple[int, i
             await board.press("tab")
 
 
-async def test_a_row_that_a_person_chose_stays_chosen(tmp_path: Path) -> None:
+async def test_a_row_that_a_person_chose_stays_chosen(tmp_path):
     async with open_screen(tmp_path) as board:
         assert "›1 " in board.text()
         await running(board)
@@ -355,7 +347,7 @@ async def test_a_row_that_a_person_chose_stays_chosen(tmp_path: Path) -> None:
         assert "›3 " in board.text()
 
 
-async def test_a_drill_that_lacks_a_node_says_which(tmp_path: Path) -> None:
+async def test_a_drill_that_lacks_a_node_says_which(tmp_path):
     async with open_screen(tmp_path) as board:
         down = screen_story.view(board.clock.now, states={1: NodeState.REFUSED})
         await board.emit(ClusterChanged(down, 0.0))
@@ -372,7 +364,7 @@ async def test_a_drill_that_lacks_a_node_says_which(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_zoom_and_time_move_the_one_axis(tmp_path: Path) -> None:
+async def test_zoom_and_time_move_the_one_axis(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("plus")
         assert board.app.window.span == 30.0
@@ -397,7 +389,7 @@ async def test_zoom_and_time_move_the_one_axis(tmp_path: Path) -> None:
         assert "10 min is the longest time shown." in board.toasts()
 
 
-async def test_tab_goes_through_the_panes(tmp_path: Path) -> None:
+async def test_tab_goes_through_the_panes(tmp_path):
     async with open_screen(tmp_path) as board:
         seen = []
         for _ in range(3):
@@ -408,7 +400,7 @@ async def test_tab_goes_through_the_panes(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_enter_opens_the_details_of_a_row(tmp_path: Path) -> None:
+async def test_enter_opens_the_details_of_a_row(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("tab", "tab", "enter")
         assert board.toasts() == ["write-1u has not run yet; 1 starts it."]
@@ -427,7 +419,7 @@ async def test_enter_opens_the_details_of_a_row(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_the_log_is_filtered_scrolled_and_copied(tmp_path: Path) -> None:
+async def test_the_log_is_filtered_scrolled_and_copied(tmp_path):
     async with open_screen(tmp_path) as board:
         copied: list[str] = []
         board.app.copy_to_clipboard = copied.append  # type: ignore[method-assign, assignment]
@@ -451,7 +443,7 @@ async def test_the_log_is_filtered_scrolled_and_copied(tmp_path: Path) -> None:
         assert pane.cursor == 0
 
 
-async def test_copy_sends_osc_52(tmp_path: Path) -> None:
+async def test_copy_sends_osc_52(tmp_path):
     async with open_screen(tmp_path) as board:
         sent: list[str] = []
         driver = board.app._driver
@@ -461,7 +453,7 @@ async def test_copy_sends_osc_52(tmp_path: Path) -> None:
         assert any(text.startswith("\x1b]52;c;") for text in sent)
 
 
-async def test_f2_saves_a_picture_and_says_where(tmp_path: Path) -> None:
+async def test_f2_saves_a_picture_and_says_where(tmp_path):
     async with open_screen(tmp_path / "results") as board:
         await board.press("f2")
         pictures = list((tmp_path / "results").glob("screen-*.svg"))
@@ -470,7 +462,7 @@ async def test_f2_saves_a_picture_and_says_where(tmp_path: Path) -> None:
         assert board.toasts() == [f"Picture saved: {pictures[0]}"]
 
 
-async def test_f2_says_when_the_picture_cannot_be_written(tmp_path: Path) -> None:
+async def test_f2_says_when_the_picture_cannot_be_written(tmp_path):
     target = tmp_path / "a-file"
     target.write_text("", encoding="utf-8")
     async with open_screen(target) as board:
@@ -478,7 +470,7 @@ async def test_f2_says_when_the_picture_cannot_be_written(tmp_path: Path) -> Non
         assert board.toasts()[0].startswith("The picture could not be written to")
 
 
-async def test_x_removes_announced_leftovers(tmp_path: Path) -> None:
+async def test_x_removes_announced_leftovers(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("x")
         assert board.toasts() == ["No leftovers of an earlier run were found."]
@@ -489,7 +481,7 @@ async def test_x_removes_announced_leftovers(tmp_path: Path) -> None:
         assert board.asked("remove_leftovers") == [("remove_leftovers",)]
 
 
-async def test_help_names_every_key(tmp_path: Path) -> None:
+async def test_help_names_every_key(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         await board.press("question_mark")
         assert isinstance(board.app.screen, HelpDialog)
@@ -500,7 +492,7 @@ async def test_help_names_every_key(tmp_path: Path) -> None:
         assert board.at_home()
 
 
-async def test_the_palette_runs_every_action_by_name(tmp_path: Path) -> None:
+async def test_the_palette_runs_every_action_by_name(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("o")
         await board.press(*"read-10u")
@@ -510,7 +502,7 @@ async def test_the_palette_runs_every_action_by_name(tmp_path: Path) -> None:
         assert board.asked("run_scenarios") == [("run_scenarios", ("read-10u",))]
 
 
-async def test_a_theme_is_chosen_by_name_and_remembered(tmp_path: Path) -> None:
+async def test_a_theme_is_chosen_by_name_and_remembered(tmp_path):
     chosen: list[str] = []
     async with open_screen(tmp_path, remember_theme=chosen.append, theme="nord") as board:
         assert board.app.theme == "nord"
@@ -523,7 +515,7 @@ async def test_a_theme_is_chosen_by_name_and_remembered(tmp_path: Path) -> None:
         assert chosen[-1] == "solarized-light"
 
 
-async def test_keys_are_remapped_by_id_and_shown_so(tmp_path: Path) -> None:
+async def test_keys_are_remapped_by_id_and_shown_so(tmp_path):
     async with open_screen(tmp_path, keymap={"kill": "f9", "run.write-1u": "z"}) as board:
         assert "F9 kill leader" in board.text()
         await board.press("k")
@@ -534,7 +526,7 @@ async def test_keys_are_remapped_by_id_and_shown_so(tmp_path: Path) -> None:
         await until(lambda: bool(board.asked("cause_fault")), "the fault")
 
 
-async def test_keys_and_rows_are_clicked(tmp_path: Path) -> None:
+async def test_keys_and_rows_are_clicked(tmp_path):
     async with open_screen(tmp_path) as board:
         table = board.app.dashboard.table
         await board.pilot.click(table, offset=(2, 3))
@@ -556,7 +548,7 @@ async def test_keys_and_rows_are_clicked(tmp_path: Path) -> None:
         assert isinstance(board.app.screen, HelpDialog)
 
 
-def test_no_two_actions_share_a_key_and_none_needs_ctrl() -> None:
+def test_no_two_actions_share_a_key_and_none_needs_ctrl():
     keys = [action.key for action in ACTIONS if action.id != "retry"]
     assert len(keys) == len(set(keys))
     assert BY_ID["retry"].key == BY_ID["revive"].key
@@ -564,13 +556,13 @@ def test_no_two_actions_share_a_key_and_none_needs_ctrl() -> None:
     assert binding_ids() == {action.id for action in ACTIONS}
 
 
-def test_textual_finds_a_method_for_each_action() -> None:
+def test_textual_finds_a_method_for_each_action():
     for action in ACTIONS:
         _, name, _ = parse(action.command)
         assert callable(getattr(ConfmanApp, f"action_{name}", None)), action.id
 
 
-async def test_an_action_that_cannot_be_done_now_is_disabled_for_textual(tmp_path: Path) -> None:
+async def test_an_action_that_cannot_be_done_now_is_disabled_for_textual(tmp_path):
     async with open_screen(tmp_path) as board:
         app = board.app
         assert app.check_action("stop", ()) is None
@@ -581,7 +573,7 @@ async def test_an_action_that_cannot_be_done_now_is_disabled_for_textual(tmp_pat
         assert app.check_action("drill", ()) is None
 
 
-async def test_the_cursor_of_a_pane_comes_and_goes_with_the_focus(tmp_path: Path) -> None:
+async def test_the_cursor_of_a_pane_comes_and_goes_with_the_focus(tmp_path):
     async with open_screen(tmp_path) as board:
         app = board.app
         for pane in (app.dashboard.table, app.dashboard.log_pane):
@@ -593,14 +585,14 @@ async def test_the_cursor_of_a_pane_comes_and_goes_with_the_focus(tmp_path: Path
             assert reversed_lines(pane) == 0
 
 
-def reversed_lines(pane: Lines) -> int:
+def reversed_lines(pane):
     """How many lines of a pane are in reverse, as the one under the cursor is."""
     strips = [pane.render_line(y) for y in range(pane.size.height)]
     return sum(any(segment.style is not None and segment.style.reverse for segment in strip) for strip in strips)
 
 
 @pytest.mark.heavy
-async def test_events_during_a_dialog_are_shown_when_it_closes(tmp_path: Path) -> None:
+async def test_events_during_a_dialog_are_shown_when_it_closes(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("question_mark")
         await board.play(screen_story.election_run(screen_story.START))
@@ -612,7 +604,7 @@ async def test_events_during_a_dialog_are_shown_when_it_closes(tmp_path: Path) -
 
 
 @pytest.mark.heavy
-async def test_below_a_dialog_the_screen_stays_true_and_only_what_changed_is_written(tmp_path: Path) -> None:
+async def test_below_a_dialog_the_screen_stays_true_and_only_what_changed_is_written(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         await board.press("u")
         assert isinstance(board.app.screen, OverridesDialog)
@@ -620,7 +612,7 @@ async def test_below_a_dialog_the_screen_stays_true_and_only_what_changed_is_wri
         written: list[int] = []
         display = board.app._display
 
-        def count(screen: Screen[object], update: RenderableType | None) -> None:
+        def count(screen, update):
             if isinstance(update, CellsUpdate):
                 written.append(sum(region.width for region in update.regions))
             elif update is not None:
@@ -638,7 +630,7 @@ async def test_below_a_dialog_the_screen_stays_true_and_only_what_changed_is_wri
         assert isinstance(board.app.screen, OverridesDialog)
 
 
-async def test_what_changes_in_a_dialog_is_drawn_though_the_screen_below_changes_too(tmp_path: Path) -> None:
+async def test_what_changes_in_a_dialog_is_drawn_though_the_screen_below_changes_too(tmp_path):
     """A graph of a dialog stayed blank when the renderer's answer came together with a change below."""
     async with open_screen(tmp_path) as board:
         await board.press("question_mark")
@@ -646,7 +638,7 @@ async def test_what_changes_in_a_dialog_is_drawn_though_the_screen_below_changes
         dialog = board.app.screen
         written: list[Region] = []
 
-        def note(screen: Screen[object], update: RenderableType | None) -> None:
+        def note(screen, update):
             assert isinstance(update, CellsUpdate)
             written.extend(update.regions)
 
@@ -657,7 +649,7 @@ async def test_what_changes_in_a_dialog_is_drawn_though_the_screen_below_changes
         board.app.dashboard._compositor._dirty_regions.add(Region(0, 0, 5, 1))
         board.app.dashboard._compositor_refresh()
 
-        def drawn() -> bool:
+        def drawn():
             """Whether all five cells are: a part of them is the dialog's own."""
             return sum(region.intersection(Region(0, 0, 5, 1)).area for region in written) == 5
 
@@ -666,7 +658,7 @@ async def test_what_changes_in_a_dialog_is_drawn_though_the_screen_below_changes
 
 
 @pytest.mark.heavy
-async def test_the_drill_has_a_row_while_it_runs_and_afterwards(tmp_path: Path) -> None:
+async def test_the_drill_has_a_row_while_it_runs_and_afterwards(tmp_path):
     for size in ((120, 40), (60, 20)):
         async with open_screen(tmp_path, size) as board:
             now = board.clock.now
@@ -693,7 +685,7 @@ async def test_the_drill_has_a_row_while_it_runs_and_afterwards(tmp_path: Path) 
 
 
 @pytest.mark.heavy
-async def test_each_rounds_fault_is_named_whole(tmp_path: Path) -> None:
+async def test_each_rounds_fault_is_named_whole(tmp_path):
     async with open_screen(tmp_path) as board:
         node = "http://127.0.0.1:61234"
         await board.emit(screen_story.configuration((node, *screen_story.NODES[1:])))
@@ -710,7 +702,7 @@ async def test_each_rounds_fault_is_named_whole(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_a_nodes_return_is_shown_and_why_it_did_not_return(tmp_path: Path) -> None:
+async def test_a_nodes_return_is_shown_and_why_it_did_not_return(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.emit(screen_story.configuration())
         now = board.clock.now
@@ -742,7 +734,7 @@ async def test_a_nodes_return_is_shown_and_why_it_did_not_return(tmp_path: Path)
             assert board.at_home()
 
 
-async def test_waiting_for_a_leader_is_seen_and_can_be_stopped(tmp_path: Path) -> None:
+async def test_waiting_for_a_leader_is_seen_and_can_be_stopped(tmp_path):
     async with open_screen(tmp_path) as board:
         now = board.clock.now
         await board.press("2")
@@ -756,7 +748,7 @@ async def test_waiting_for_a_leader_is_seen_and_can_be_stopped(tmp_path: Path) -
         assert board.asked("stop") == [("stop",)]
 
 
-async def test_a_cards_tooltip_explains_the_state_and_keeps_the_error_as_text(tmp_path: Path) -> None:
+async def test_a_cards_tooltip_explains_the_state_and_keeps_the_error_as_text(tmp_path):
     async with open_screen(tmp_path) as board:
         now = board.clock.now
         wrong = screen_story.view(now, states={1: NodeState.WRONG}, detail="says [red]term -1[/red]")
@@ -770,7 +762,7 @@ async def test_a_cards_tooltip_explains_the_state_and_keeps_the_error_as_text(tm
 
 
 @pytest.mark.heavy
-async def test_remapped_keys_are_the_ones_that_are_named(tmp_path: Path) -> None:
+async def test_remapped_keys_are_the_ones_that_are_named(tmp_path):
     keymap = {"stop": "f9", "suite": "z", "run.write-10u": "j", "hold": "m", "quit": "Q"}
     async with open_screen(tmp_path, keymap=keymap) as board:
         lines = "\n".join(board.lines())

@@ -1,17 +1,11 @@
 """The ways out: asked, unasked, hasty, too slow, by a signal, by a defect."""
 
-from __future__ import annotations
-
 import threading
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
-from textual.pilot import Pilot
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.faults.control import FaultRefusedError
-from confman_tui.cluster.faults.injector import FaultPlan
 from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_LOST, EXIT_NO_CLUSTER, EXIT_OK, EXIT_WORKERS
 from confman_tui.session.events import (
@@ -31,23 +25,23 @@ from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.widgets.header import Header
 from tests.support import screen_story
 from tests.support.fake_session import FakeSession
-from tests.support.screen import ScreenUnderTest, TestClock, make_app, open_screen
+from tests.support.screen import TestClock, make_app, open_screen
 from tests.support.waiting import until
 
 
-async def left(board: ScreenUnderTest) -> int | None:
+async def left(board):
     """Wait for the app's end and give its code."""
     await until(lambda: not board.app.is_running or board.app._exit, "the app's end")
     return board.app.return_value
 
 
-def run_something(board: ScreenUnderTest, phase: Phase) -> None:
+def run_something(board, phase):
     board.session.emit(PhaseChanged(phase, board.clock.now))
     if phase is Phase.RUNNING:
         board.session.emit(ScenarioStarted("write-10u", board.clock.now, 10, 15.0, 100, 1024))
 
 
-async def test_q_leaves_without_a_question_when_nothing_runs(tmp_path: Path) -> None:
+async def test_q_leaves_without_a_question_when_nothing_runs(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.pilot.press("q")
         assert await left(board) == EXIT_OK
@@ -58,7 +52,7 @@ BUSY = [Phase.SEEDING, Phase.WAITING, Phase.RUNNING, Phase.DRILL, Phase.VERIFYIN
 
 
 @pytest.mark.heavy
-async def test_q_asks_when_something_runs_and_a_second_q_is_a_yes(tmp_path: Path) -> None:
+async def test_q_asks_when_something_runs_and_a_second_q_is_a_yes(tmp_path):
     async with open_screen(tmp_path) as board:
         for phase in BUSY:
             run_something(board, phase)
@@ -74,14 +68,14 @@ async def test_q_asks_when_something_runs_and_a_second_q_is_a_yes(tmp_path: Path
 
 
 @pytest.mark.parametrize("phase", [Phase.STARTING, Phase.FINDING, Phase.OFFLINE])
-async def test_leaving_without_a_cluster_gives_the_code_of_none(tmp_path: Path, phase: Phase) -> None:
+async def test_leaving_without_a_cluster_gives_the_code_of_none(tmp_path, phase):
     async with open_screen(tmp_path, found=False) as board:
         board.session.emit(PhaseChanged(phase, board.clock.now, "nothing answers"))
         await board.press("q")
         assert await left(board) == EXIT_NO_CLUSTER
 
 
-async def test_a_slow_end_is_visible_and_a_second_q_leaves_at_once(tmp_path: Path) -> None:
+async def test_a_slow_end_is_visible_and_a_second_q_leaves_at_once(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.closes_at_once = False
         board.session.behind = "5 namespaces of tier small"
@@ -97,7 +91,7 @@ async def test_a_slow_end_is_visible_and_a_second_q_leaves_at_once(tmp_path: Pat
         assert board.app.left_at_once
 
 
-async def test_the_limit_ends_what_does_not_end(tmp_path: Path) -> None:
+async def test_the_limit_ends_what_does_not_end(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.closes_at_once = False
         board.session.behind = "node :6100 paused"
@@ -111,13 +105,11 @@ async def test_the_limit_ends_what_does_not_end(tmp_path: Path) -> None:
         assert board.app.stays_behind == "node :6100 paused"
 
 
-def test_a_search_for_a_process_that_hangs_does_not_hold_up_the_end(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_search_for_a_process_that_hangs_does_not_hold_up_the_end(tmp_path, monkeypatch):
     session, answered, given_up = FakeSession(), threading.Event(), threading.Event()
     app = make_app(tmp_path, session, TestClock())
 
-    def hang(kind: FaultKind, node: str) -> FaultPlan:
+    def hang(kind, node):
         app.call_from_thread(app.request_quit, EXIT_INTERRUPTED)
         answered.wait(30)  # or else a wait for it would never end
         given_up.set()
@@ -125,7 +117,7 @@ def test_a_search_for_a_process_that_hangs_does_not_hold_up_the_end(
 
     monkeypatch.setattr(session, "preview_fault", hang)
 
-    async def ask(pilot: Pilot[object]) -> None:
+    async def ask(pilot):
         session.emit(*screen_story.found())
         await pilot.pause()
         app.on_events_arrived(EventsArrived(draw_gauges=True))
@@ -137,7 +129,7 @@ def test_a_search_for_a_process_that_hangs_does_not_hold_up_the_end(
     assert app.return_value == EXIT_INTERRUPTED
 
 
-async def test_ctrl_c_is_q_in_dialogs_too(tmp_path: Path) -> None:
+async def test_ctrl_c_is_q_in_dialogs_too(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("question_mark")
         assert isinstance(board.app.screen, HelpDialog)
@@ -147,7 +139,7 @@ async def test_ctrl_c_is_q_in_dialogs_too(tmp_path: Path) -> None:
         assert await left(board) == EXIT_OK
 
 
-async def test_a_signal_ends_it_from_any_thread_without_a_question(tmp_path: Path) -> None:
+async def test_a_signal_ends_it_from_any_thread_without_a_question(tmp_path):
     async with open_screen(tmp_path) as board:
         run_something(board, Phase.RUNNING)
         await board.press("question_mark")
@@ -158,7 +150,7 @@ async def test_a_signal_ends_it_from_any_thread_without_a_question(tmp_path: Pat
         assert board.asked("quit") == [("quit",)]
 
 
-async def test_the_code_is_that_of_the_one_function_whatever_ends_it(tmp_path: Path) -> None:
+async def test_the_code_is_that_of_the_one_function_whatever_ends_it(tmp_path):
     """Problems count on the screen as they do without one, and all of them are reported."""
     lost = Verification(acknowledged=5, checked=5, lost=1, nodes_read=3, nodes=3)
     for more, code in (((), EXIT_LOST), ((EXIT_INTERRUPTED,), EXIT_INTERRUPTED)):
@@ -176,7 +168,7 @@ async def test_the_code_is_that_of_the_one_function_whatever_ends_it(tmp_path: P
             ]
 
 
-async def test_what_comes_too_late_to_be_shown_is_no_defect(tmp_path: Path) -> None:
+async def test_what_comes_too_late_to_be_shown_is_no_defect(tmp_path):
     """A drill's last round, its verdict, a new node and a note, in the moment between the end's request and the end."""
     *rounds, ended = screen_story.drill(screen_story.START + 9, 3)
     async with open_screen(tmp_path) as board:
@@ -195,7 +187,7 @@ async def test_what_comes_too_late_to_be_shown_is_no_defect(tmp_path: Path) -> N
     assert board.app.return_value == EXIT_OK
 
 
-async def test_no_dialog_opens_by_itself_while_the_program_ends(tmp_path: Path) -> None:
+async def test_no_dialog_opens_by_itself_while_the_program_ends(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.closes_at_once = False
         await board.press("q")
@@ -203,20 +195,18 @@ async def test_no_dialog_opens_by_itself_while_the_program_ends(tmp_path: Path) 
         assert board.at_home()
 
 
-async def test_events_after_the_end_are_harmless(tmp_path: Path) -> None:
+async def test_events_after_the_end_are_harmless(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.pilot.press("q")
         await left(board)
     board.session.emit(*screen_story.found())
 
 
-def test_a_defect_of_a_widget_is_reported_and_gives_70(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_defect_of_a_widget_is_reported_and_gives_70(tmp_path, monkeypatch, capsys):
     session = FakeSession()
     app = make_app(tmp_path, session, TestClock())
 
-    def broken(self: Header, frame: object) -> None:
+    def broken(self, frame):
         raise ZeroDivisionError("a [red]defect[/red] \x1b[2J")
 
     monkeypatch.setattr(Header, "show", broken)
@@ -230,16 +220,14 @@ def test_a_defect_of_a_widget_is_reported_and_gives_70(
     assert "confman-tui: a defect of the screen ended it: ZeroDivisionError: a [red]defect[/red] ␛[2J" in said
 
 
-def test_remaining_data_is_reported_after_the_end(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_remaining_data_is_reported_after_the_end(tmp_path, monkeypatch, capsys):
     session = FakeSession()
     session.closes_at_once = False
     session.behind = "5 namespaces"
     app = make_app(tmp_path, session, TestClock(), quit_limit_s=0.0)
     run = app.run
 
-    def headless() -> int | None:
+    def headless():
         app.request_quit(EXIT_INTERRUPTED)  # a signal that comes before the screen stands
         return run(headless=True, size=(80, 24))
 
@@ -249,9 +237,7 @@ def test_remaining_data_is_reported_after_the_end(
     assert "left at once; 5 namespaces" in capsys.readouterr().err
 
 
-async def test_reasons_noted_after_the_screen_closed_count_too(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+async def test_reasons_noted_after_the_screen_closed_count_too(tmp_path, capsys):
     """A person left at once while a run that lost its workers was being put together."""
     noted = ExitReasons()
     async with open_screen(tmp_path) as board:

@@ -1,8 +1,6 @@
 """The event log's order: by time, whenever a line comes. Their words are tested beside
 `confman_tui.session.event_text`."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -17,12 +15,12 @@ from confman_tui.tui.log import MOST_LINES, EventLog, LogLine, Topic, describe
 from tests.support import screen_story
 
 
-def line(at: float, text: str = "") -> LogLine:
+def line(at, text=""):
     return LogLine(at, "·", text, Topic.RUNS)
 
 
 @given(st.lists(st.integers(0, 20), max_size=60))
-def test_lines_stand_by_their_time_and_then_as_they_came(times: list[int]) -> None:
+def test_lines_stand_by_their_time_and_then_as_they_came(times):
     log = EventLog()
     for number, at in enumerate(times):
         log.add(line(at, str(number)))
@@ -30,7 +28,7 @@ def test_lines_stand_by_their_time_and_then_as_they_came(times: list[int]) -> No
     assert log.total == len(times)
 
 
-def test_a_full_log_drops_its_oldest_line_and_takes_no_older_one() -> None:
+def test_a_full_log_drops_its_oldest_line_and_takes_no_older_one():
     log = EventLog()
     for at in range(MOST_LINES):
         log.add(line(10.0 + at))
@@ -41,7 +39,7 @@ def test_a_full_log_drops_its_oldest_line_and_takes_no_older_one() -> None:
     assert [entry.text for entry in log.lines if entry.text] == ["came late"]
 
 
-def test_a_resumed_node_is_back_when_it_answers_and_not_when_it_was_asked() -> None:
+def test_a_resumed_node_is_back_when_it_answers_and_not_when_it_was_asked():
     fault = Fault(FaultKind.RESUME, screen_story.NODES[0], 100.30)
     back = Fact(FactKind.NODE_BACK, 100.25, screen_story.NODES[0], 7, seen=100.31)
     log = EventLog()
@@ -52,7 +50,7 @@ def test_a_resumed_node_is_back_when_it_answers_and_not_when_it_was_asked() -> N
     assert [entry.glyph for entry in log.lines] == ["⚑", "○"]
 
 
-def test_text_from_a_server_is_made_safe_and_the_way_out_is_a_key() -> None:
+def test_text_from_a_server_is_made_safe_and_the_way_out_is_a_key():
     fact = Fact(FactKind.NODE_WRONG, 100.0, screen_story.NODES[0], detail="\x1b[31m answered\nnonsense")
     said = describe(FactObserved(fact), {screen_story.NODES[0]: ":6100"}, (), 101.0)
     assert said is not None

@@ -1,7 +1,5 @@
 """Events cross threads whole: history is never dropped, gauges coalesce."""
 
-from __future__ import annotations
-
 import threading
 
 from confman_tui.cluster.states import NodeState
@@ -12,12 +10,12 @@ from tests.support import screen_story
 T = screen_story.START
 
 
-def boxed() -> tuple[Mailbox, list[int]]:
+def boxed():
     wakes: list[int] = []
     return Mailbox(lambda message: wakes.append(1)), wakes
 
 
-def test_gauges_replace_each_other_without_waking_the_screen() -> None:
+def test_gauges_replace_each_other_without_waking_the_screen():
     mailbox, wakes = boxed()
     first = ClusterChanged(screen_story.view(T), 0.0)
     mailbox.put(first)
@@ -33,7 +31,7 @@ def test_gauges_replace_each_other_without_waking_the_screen() -> None:
     assert taken[0].view.at == T + 5
 
 
-def test_a_state_that_lasted_for_one_poll_is_kept() -> None:
+def test_a_state_that_lasted_for_one_poll_is_kept():
     mailbox, _ = boxed()
     mailbox.put(ClusterChanged(screen_story.view(T), 0.0))
     mailbox.put(ClusterChanged(screen_story.view(T + 0.1, states={0: NodeState.STALE_LEADER}), 0.0))
@@ -41,7 +39,7 @@ def test_a_state_that_lasted_for_one_poll_is_kept() -> None:
     assert len(mailbox.take()) == 3
 
 
-def test_a_view_stays_news_when_a_gauge_takes_its_place_before_it_was_taken() -> None:
+def test_a_view_stays_news_when_a_gauge_takes_its_place_before_it_was_taken():
     mailbox, _ = boxed()
     mailbox.put(ClusterChanged(screen_story.view(T, states={0: NodeState.STALE_LEADER}), 0.0))
     mailbox.put(ClusterChanged(screen_story.view(T + 0.1, states={0: NodeState.STALE_LEADER}), 0.0, news=False))
@@ -50,7 +48,7 @@ def test_a_view_stays_news_when_a_gauge_takes_its_place_before_it_was_taken() ->
     assert (taken.view.at, taken.news) == (T + 0.1, True)
 
 
-def test_news_wakes_once_until_it_is_taken() -> None:
+def test_news_wakes_once_until_it_is_taken():
     mailbox, wakes = boxed()
     for number in range(100):
         mailbox.put(NoticeGiven(Level.INFO, str(number), T))
@@ -60,18 +58,18 @@ def test_news_wakes_once_until_it_is_taken() -> None:
     assert wakes == [1, 1]
 
 
-def test_progress_before_a_phase_does_not_come_after_it() -> None:
+def test_progress_before_a_phase_does_not_come_after_it():
     mailbox, _ = boxed()
     mailbox.put(ProgressMade(Phase.SEEDING, 9, 10, 1.0, None))
     mailbox.put(PhaseChanged(Phase.IDLE, T))
     assert [type(event) for event in mailbox.take()] == [ProgressMade, PhaseChanged]
 
 
-def test_many_threads_lose_nothing_and_keep_their_order() -> None:
+def test_many_threads_lose_nothing_and_keep_their_order():
     mailbox, _ = boxed()
     taken: list[NoticeGiven] = []
 
-    def put(name: str) -> None:
+    def put(name):
         for number in range(500):
             mailbox.put(NoticeGiven(Level.INFO, f"{name}{number}", T))
 

@@ -1,14 +1,11 @@
 """What nodes report of themselves: a line on their cards, and a graph."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
 from confman_tui.cluster.metrics.activity import Durations, NodeActivity, NodeScrape
-from confman_tui.session.events import ClusterChanged, Event, MetricsScraped
+from confman_tui.session.events import ClusterChanged, MetricsScraped
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.heartbeats import HeartbeatPlot
 from confman_tui.tui.history.history import History
@@ -19,13 +16,13 @@ from tests.support.screen_story import NODES, START, view
 LEADER, OTHER, OLD = NODES
 
 
-def scraped(node: str, since: float, **did: object) -> MetricsScraped:
+def scraped(node, since, **did):
     """A scrape five seconds after the one before."""
     activity = replace(NodeActivity(since, since + 5), **did)  # type: ignore[arg-type]
     return MetricsScraped(NodeScrape(node, since + 5, activity=activity))
 
 
-def reports(at: float) -> list[Event]:
+def reports(at):
     """A leader with a slow heartbeat round, a follower that stood for election, and a node without metrics."""
     return [
         scraped(LEADER, at - 5, heartbeats=Durations(50, 160.0, 5.0, 10.0), flushes=Durations(9, 108.0, 25.0, 50.0)),
@@ -36,7 +33,7 @@ def reports(at: float) -> list[Event]:
 
 
 @pytest.mark.heavy
-async def test_a_card_shows_what_its_node_reports_and_t_the_graph(tmp_path: Path) -> None:
+async def test_a_card_shows_what_its_node_reports_and_t_the_graph(tmp_path):
     async with open_screen(tmp_path, (120, 40)) as board:
         await board.press("t")
         assert board.toasts() == ["Both graphs are shown."]
@@ -59,7 +56,7 @@ async def test_a_card_shows_what_its_node_reports_and_t_the_graph(tmp_path: Path
         assert "heartbeat" not in board.text(), "too long ago"
 
 
-def test_the_graph_has_a_level_for_each_span_and_marks_elections() -> None:
+def test_the_graph_has_a_level_for_each_span_and_marks_elections():
     history = History()
     history.apply(ClusterChanged(view(START), 0.0))
     for event in reports(START + 10):
@@ -80,7 +77,7 @@ def test_the_graph_has_a_level_for_each_span_and_marks_elections() -> None:
 @pytest.mark.parametrize(
     ("size", "more"), [((80, 24), 0), ((100, 40), 0), ((120, 30), 0), ((120, 40), 1), ((200, 60), 1)]
 )
-def test_cards_get_a_line_more_where_there_is_room(size: tuple[int, int], more: int) -> None:
+def test_cards_get_a_line_more_where_there_is_room(size, more):
     before = plan(*size, 3, 6)
     made = with_metrics(before, size[0])
     assert made.cards - before.cards == more

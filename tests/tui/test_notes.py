@@ -1,9 +1,5 @@
 """Notes over the screen: where they may lie."""
 
-from __future__ import annotations
-
-from pathlib import Path
-
 import pytest
 from textual.geometry import Region
 from textual.widgets import Button
@@ -18,7 +14,7 @@ SIZES = [(60, 20), (60, 24), (80, 24), (80, 34), (80, 40), (100, 50), (120, 40),
 
 
 @pytest.mark.parametrize("size", SIZES)
-async def test_a_note_does_not_lie_on_the_line_that_says_the_same(size: tuple[int, int], tmp_path: Path) -> None:
+async def test_a_note_does_not_lie_on_the_line_that_says_the_same(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         for number in range(6):
             await board.emit(NoticeGiven(Level.INFO, f"something before it, number {number}", board.clock.now))
@@ -37,7 +33,7 @@ async def test_a_note_does_not_lie_on_the_line_that_says_the_same(size: tuple[in
 
 
 @pytest.mark.parametrize("size", [(60, 20), (80, 24)])
-async def test_a_note_does_not_lie_on_a_button(size: tuple[int, int], tmp_path: Path) -> None:
+async def test_a_note_does_not_lie_on_a_button(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         for key in ("u", "y", "e", "n", "q"):
             if key == "q":

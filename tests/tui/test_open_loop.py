@@ -1,17 +1,13 @@
 """A run with a rate on the screen: its keys, its figures both ways, its backlog."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
 from confman_tui.load.run_model import Uncorrected
 from confman_tui.results.model import RateChange
 from confman_tui.session.events import (
-    Event,
     Phase,
     PhaseChanged,
     RateChanged,
@@ -23,13 +19,13 @@ from confman_tui.tui import numbers
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.help import HelpDialog
 from tests.support import screen_story
-from tests.support.screen import ScreenUnderTest, open_screen
+from tests.support.screen import open_screen
 from tests.support.waiting import until
 
 SIZES = [(60, 20), (80, 24), (120, 40), (200, 50)]
 
 
-def a_second(at: float, *, waiting: int = 0) -> Event:
+def a_second(at, *, waiting=0):
     """One second at 500/s in which the corrected p99 is 1,020 ms and the uncorrected one 12.3 ms."""
     sample = replace(
         screen_story.sample(at, 500),
@@ -44,7 +40,7 @@ def a_second(at: float, *, waiting: int = 0) -> Event:
     return SampleRecorded("write-10u", sample, screen_story.NODES[0], 6)
 
 
-async def running(board: ScreenUnderTest, *, rate: float | None = 500.0, waiting: int = 0) -> None:
+async def running(board, *, rate=500.0, waiting=0):
     """A run whose first second has passed."""
     at = board.clock.now
     await board.emit(PhaseChanged(Phase.RUNNING, at), ScenarioStarted("write-10u", at, 256, 15.0, 100, 1024, rate))
@@ -52,7 +48,7 @@ async def running(board: ScreenUnderTest, *, rate: float | None = 500.0, waiting
         await board.emit(a_second(at, waiting=waiting))
 
 
-async def test_the_rate_follows_the_keys(tmp_path: Path) -> None:
+async def test_the_rate_follows_the_keys(tmp_path):
     async with open_screen(tmp_path) as board:
         await running(board)
         await board.press("greater_than_sign", "less_than_sign")
@@ -64,7 +60,7 @@ async def test_the_rate_follows_the_keys(tmp_path: Path) -> None:
         assert "< > rate" in board.lines()[-1]
 
 
-async def test_without_a_rate_the_keys_say_why(tmp_path: Path) -> None:
+async def test_without_a_rate_the_keys_say_why(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("greater_than_sign")
         assert board.toasts() == ["No run goes on whose rate could be changed; u sets a rate for the next ones."]
@@ -76,7 +72,7 @@ async def test_without_a_rate_the_keys_say_why(tmp_path: Path) -> None:
         assert "rate" not in board.lines()[-1]
 
 
-async def test_the_rates_keys_can_be_remapped(tmp_path: Path) -> None:
+async def test_the_rates_keys_can_be_remapped(tmp_path):
     async with open_screen(tmp_path, keymap={"rate_up": "f5", "rate_down": "f4"}) as board:
         await running(board)
         await board.press("f5", "greater_than_sign")
@@ -85,7 +81,7 @@ async def test_the_rates_keys_can_be_remapped(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_the_keys_stand_in_help_and_palette(tmp_path: Path) -> None:
+async def test_the_keys_stand_in_help_and_palette(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("question_mark")
         assert isinstance(board.app.screen, HelpDialog)
@@ -97,7 +93,7 @@ async def test_the_keys_stand_in_help_and_palette(tmp_path: Path) -> None:
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("size", SIZES)
-async def test_rate_and_backlog_are_seen_at_every_size(size: tuple[int, int], tmp_path: Path) -> None:
+async def test_rate_and_backlog_are_seen_at_every_size(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         await running(board, waiting=1_234)
         assert "500/s" in board.text()
@@ -107,7 +103,7 @@ async def test_rate_and_backlog_are_seen_at_every_size(size: tuple[int, int], tm
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("size", SIZES[1:])
-async def test_both_p99_are_seen_while_it_runs(size: tuple[int, int], tmp_path: Path) -> None:
+async def test_both_p99_are_seen_while_it_runs(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         await running(board)
         assert "1,020" in board.text()
@@ -115,7 +111,7 @@ async def test_both_p99_are_seen_while_it_runs(size: tuple[int, int], tmp_path: 
 
 
 @pytest.mark.heavy
-async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path: Path) -> None:
+async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path):
     async with open_screen(tmp_path) as board:
         await running(board, waiting=7)
         board.app.show_details("write-10u")
@@ -147,7 +143,7 @@ async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path: Path
             assert expected in text
 
 
-async def test_the_next_runs_rate_stands_in_the_header(tmp_path: Path) -> None:
+async def test_the_next_runs_rate_stands_in_the_header(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.emit(replace(screen_story.configuration(), rate=250.0))
         assert "next runs: 250/s" in board.text()
@@ -164,5 +160,5 @@ async def test_the_next_runs_rate_stands_in_the_header(tmp_path: Path) -> None:
         (100_000, "100,000/s"),
     ],
 )
-def test_a_rate_in_words(rate: float, said: str) -> None:
+def test_a_rate_in_words(rate, said):
     assert numbers.asked(rate) == said

@@ -1,10 +1,7 @@
 """What a person reads: the log, the row of a run that is verified, the held view, the idle screen, colours in force."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
-from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
@@ -29,7 +26,7 @@ from tests.support.waiting import until
 T = screen_story.START
 
 
-async def test_the_log_shows_the_newest_again_when_it_loses_the_focus(tmp_path: Path) -> None:
+async def test_the_log_shows_the_newest_again_when_it_loses_the_focus(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.emit(*(NoticeGiven(Level.INFO, f"line {number}", T + number) for number in range(30)))
         pane = board.app.dashboard.log_pane
@@ -51,7 +48,7 @@ async def test_the_log_shows_the_newest_again_when_it_loses_the_focus(tmp_path: 
 
 
 @pytest.mark.heavy
-async def test_an_event_longer_than_the_pane_is_read_on_before_the_next_one(tmp_path: Path) -> None:
+async def test_an_event_longer_than_the_pane_is_read_on_before_the_next_one(tmp_path):
     words = [f"word{number:03d}" for number in range(110)]
     async with open_screen(tmp_path) as board:
         await board.emit(
@@ -62,7 +59,7 @@ async def test_an_event_longer_than_the_pane_is_read_on_before_the_next_one(tmp_
         await board.pilot.pause()
         seen: list[str] = []
 
-        def read() -> None:
+        def read():
             text = board.text()
             seen.extend(word for word in words if word in text and word not in seen)
 
@@ -82,7 +79,7 @@ async def test_an_event_longer_than_the_pane_is_read_on_before_the_next_one(tmp_
         assert words[-1] in board.text() or "more row" in board.text(), "who reads on is not moved"
 
 
-async def test_no_row_of_the_log_stays_empty_while_there_is_more_to_read(tmp_path: Path) -> None:
+async def test_no_row_of_the_log_stays_empty_while_there_is_more_to_read(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.play(screen_story.election_run(T))
         pane = board.app.dashboard.log_pane
@@ -95,7 +92,7 @@ async def test_no_row_of_the_log_stays_empty_while_there_is_more_to_read(tmp_pat
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("size", [(60, 20), (80, 24)])
-async def test_a_small_screen_opens_all_events_whole(tmp_path: Path, size: tuple[int, int]) -> None:
+async def test_a_small_screen_opens_all_events_whole(tmp_path, size):
     words = [f"word{number:02d}" for number in range(40)]
     async with open_screen(tmp_path, size) as board:
         await board.emit(NoticeGiven(Level.WARNING, " ".join(words), T + 4))
@@ -114,9 +111,7 @@ async def test_a_small_screen_opens_all_events_whole(tmp_path: Path, size: tuple
 
 
 @pytest.mark.parametrize("size", [(120, 40), (80, 24)])
-async def test_the_row_says_that_it_is_verified_and_shows_no_single_second(
-    tmp_path: Path, size: tuple[int, int]
-) -> None:
+async def test_the_row_says_that_it_is_verified_and_shows_no_single_second(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.emit(PhaseChanged(Phase.RUNNING, T + 4), ScenarioStarted("write-10u", T + 4, 10, 15.0, 100, 1024))
         last = replace(screen_story.sample(T + 18, 137), p99_us=777_000)
@@ -134,7 +129,7 @@ async def test_the_row_says_that_it_is_verified_and_shows_no_single_second(
         assert "00:22" not in board.text()
 
 
-async def test_a_held_view_shows_how_far_it_is_behind(tmp_path: Path) -> None:
+async def test_a_held_view_shows_how_far_it_is_behind(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("space")
         await board.emit(NoticeGiven(Level.INFO, "one", T + 5))
@@ -144,7 +139,7 @@ async def test_a_held_view_shows_how_far_it_is_behind(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_an_idle_screen_shows_what_can_be_run_and_how_fast_the_nodes_answer(tmp_path: Path) -> None:
+async def test_an_idle_screen_shows_what_can_be_run_and_how_fast_the_nodes_answer(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.play(screen_story.election_run(T), until=T + 29)
         await board.drawn()
@@ -160,13 +155,13 @@ async def test_an_idle_screen_shows_what_can_be_run_and_how_fast_the_nodes_answe
 
 
 @pytest.mark.heavy
-async def test_legends_take_the_colours_of_a_new_theme_at_once(tmp_path: Path) -> None:
+async def test_legends_take_the_colours_of_a_new_theme_at_once(tmp_path):
     async with open_screen(tmp_path, theme="textual-light", found=False) as board:
         await board.play(screen_story.election_run(T))
         await board.drawn()
         graph = board.app.dashboard.throughput
 
-        def colours() -> set[str]:
+        def colours():
             legend = graph.border_subtitle
             shown = getattr(graph, "_border_subtitle")  # noqa: B009
             assert legend
@@ -183,23 +178,23 @@ async def test_legends_take_the_colours_of_a_new_theme_at_once(tmp_path: Path) -
         assert colours() == {role_colors(True)["ok"], role_colors(True)["refused"]}
 
 
-async def _save_picture(tmp_path: Path) -> None:
+async def _save_picture(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("f2")
 
 
-async def test_a_picture_keeps_leading_blanks(tmp_path: Path) -> None:
+async def test_a_picture_keeps_leading_blanks(tmp_path):
     await _save_picture(tmp_path)
     root = ElementTree.parse(pictures(tmp_path)[0]).getroot()
     assert root.get("{http://www.w3.org/XML/1998/namespace}space") == "preserve"
 
 
-def pictures(folder: Path) -> list[Path]:
+def pictures(folder):
     return list(folder.rglob("*.svg"))
 
 
 @pytest.mark.heavy
-async def test_the_details_hold_the_elections_card(tmp_path: Path) -> None:
+async def test_the_details_hold_the_elections_card(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         await board.play(screen_story.election_run(T))
         row = board.app.state.rows["write-1u"]
@@ -214,7 +209,7 @@ async def test_the_details_hold_the_elections_card(tmp_path: Path) -> None:
         assert "▒ new one named 1.30 s" in text
 
 
-def test_large_screens_have_more_columns_and_panes() -> None:
+def test_large_screens_have_more_columns_and_panes():
     large, usual = ({column.title for column in columns_for(width)} for width in (110, 72))
     assert large - usual >= {"p99.9", "requests"}
     roomy = plan(200, 50, 3, 6)
@@ -224,7 +219,7 @@ def test_large_screens_have_more_columns_and_panes() -> None:
     assert not plan(120, 40, 3, 6).histogram
 
 
-def test_classes_hold_every_latency_to_three_per_cent() -> None:
+def test_classes_hold_every_latency_to_three_per_cent():
     counted = {value: 1 + value % 3 for value in range(50, 400_000, 977)}
     classes = LatencyClasses(counted).classes
     assert sum(classes.values()) == sum(counted.values())

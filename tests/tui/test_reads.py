@@ -1,9 +1,6 @@
 """What the screen says of where reads go, and of each node."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from pathlib import Path
 
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
 from confman_tui.settings.scenarios import Reads
@@ -12,7 +9,7 @@ from tests.support.screen import open_screen
 from tests.support.waiting import until
 
 
-async def test_the_header_names_where_reads_go_when_it_is_not_everywhere(tmp_path: Path) -> None:
+async def test_the_header_names_where_reads_go_when_it_is_not_everywhere(tmp_path):
     async with open_screen(tmp_path, (200, 50)) as board:
         now = board.clock.now
         begun = ScenarioStarted("read-10u", now, 10, 15.0, 100, 1024, reads=Reads.ALL)
@@ -25,7 +22,7 @@ async def test_the_header_names_where_reads_go_when_it_is_not_everywhere(tmp_pat
         assert "next runs: reads from the entry" in board.text()
 
 
-async def test_the_details_show_each_node_s_rate_and_percentiles(tmp_path: Path) -> None:
+async def test_the_details_show_each_node_s_rate_and_percentiles(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         now = board.clock.now
         result = result_samples.result(

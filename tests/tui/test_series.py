@@ -1,9 +1,6 @@
 """Series on the screen: the keys, the dialog of the next runs, the graphs, warm-up and repeats while they run."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from textual.widgets import Input, Static
@@ -25,12 +22,12 @@ from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.overrides import OverridesDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
 from tests.support import result_samples, screen_story
-from tests.support.screen import ScreenUnderTest, open_screen
+from tests.support.screen import open_screen
 
 USERS = {1: 1500.0, 10: 3000.0, 50: 3100.0, 100: 3050.0}
 
 
-async def fill_in(board: ScreenUnderTest, **texts: str) -> None:
+async def fill_in(board, **texts):
     await board.press("u")
     assert isinstance(board.app.screen, OverridesDialog)
     for field, value in texts.items():
@@ -38,7 +35,7 @@ async def fill_in(board: ScreenUnderTest, **texts: str) -> None:
     await board.press("enter")
 
 
-async def test_u_takes_several_users_or_payloads_warm_up_and_runs(tmp_path: Path) -> None:
+async def test_u_takes_several_users_or_payloads_warm_up_and_runs(tmp_path):
     async with open_screen(tmp_path) as board:
         await fill_in(board, users="1, 10,50", warmup="1m", repeat="5")
         assert board.asked("override") == [("override", None, None, 1024, None)]
@@ -49,7 +46,7 @@ async def test_u_takes_several_users_or_payloads_warm_up_and_runs(tmp_path: Path
 
 
 @pytest.mark.heavy
-async def test_wrong_steps_are_reported_and_stay_in_the_field(tmp_path: Path) -> None:
+async def test_wrong_steps_are_reported_and_stay_in_the_field(tmp_path):
     wrong = [
         ({"users": "10,1"}, "users: "),
         ({"users": "1,0"}, "users: 0 is outside 1 to 100000"),
@@ -68,7 +65,7 @@ async def test_wrong_steps_are_reported_and_stay_in_the_field(tmp_path: Path) ->
             assert board.at_home()
 
 
-async def test_the_header_and_the_dialog_say_what_the_next_runs_will_be(tmp_path: Path) -> None:
+async def test_the_header_and_the_dialog_say_what_the_next_runs_will_be(tmp_path):
     async with open_screen(tmp_path, (200, 50)) as board:
         config = replace(screen_story.configuration(), user_steps=(1, 10, 50), warmup_s=5.0, repeat=3)
         await board.emit(config)
@@ -89,7 +86,7 @@ async def test_the_header_and_the_dialog_say_what_the_next_runs_will_be(tmp_path
 
 
 @pytest.mark.heavy
-async def test_what_the_flags_took_the_dialog_takes_unchanged(tmp_path: Path) -> None:
+async def test_what_the_flags_took_the_dialog_takes_unchanged(tmp_path):
     """And nothing is rounded on the way."""
     async with open_screen(tmp_path) as board:
         for changes in (
@@ -109,7 +106,7 @@ async def test_what_the_flags_took_the_dialog_takes_unchanged(tmp_path: Path) ->
 
 
 @pytest.mark.heavy
-async def test_n_asks_for_the_sizes_and_starts_the_sweep_where_it_can(tmp_path: Path) -> None:
+async def test_n_asks_for_the_sizes_and_starts_the_sweep_where_it_can(tmp_path):
     async with open_screen(tmp_path, sweep_sizes=(100, 2000)) as board:
         await board.press("n")
         assert isinstance(board.app.screen, SweepDialog)
@@ -130,7 +127,7 @@ async def test_n_asks_for_the_sizes_and_starts_the_sweep_where_it_can(tmp_path: 
         assert any("Not while this goes on" in toast for toast in board.toasts())
 
 
-async def test_a_sweep_that_cannot_start_offers_a_key_that_puts_the_data_back(tmp_path: Path) -> None:
+async def test_a_sweep_that_cannot_start_offers_a_key_that_puts_the_data_back(tmp_path):
     async with open_screen(tmp_path, keymap={"put_back": "z"}) as board:
         await board.emit(SweepRefused(5812, 100, 5000, board.clock.now), PhaseChanged(Phase.IDLE, board.clock.now))
         assert board.toasts() == [
@@ -144,7 +141,7 @@ async def test_a_sweep_that_cannot_start_offers_a_key_that_puts_the_data_back(tm
         assert "puts the data back" not in board.toasts()[-1], "it would help nothing"
 
 
-async def test_much_data_is_seeded_only_after_a_yes(tmp_path: Path) -> None:
+async def test_much_data_is_seeded_only_after_a_yes(tmp_path):
     async with open_screen(tmp_path) as board:
         volume = Volume(10_000, 1024**2)
         for key in ("n", "y"):
@@ -157,7 +154,7 @@ async def test_much_data_is_seeded_only_after_a_yes(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_the_graphs_open_at_the_end_and_again_with_g(tmp_path: Path) -> None:
+async def test_the_graphs_open_at_the_end_and_again_with_g(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("g")
         assert "No series has been run yet" in board.toasts()[-1]
@@ -178,7 +175,7 @@ async def test_the_graphs_open_at_the_end_and_again_with_g(tmp_path: Path) -> No
         assert isinstance(board.app.screen, SeriesDialog)
 
 
-async def test_the_graphs_follow_a_series_that_goes_on(tmp_path: Path) -> None:
+async def test_the_graphs_follow_a_series_that_goes_on(tmp_path):
     async with open_screen(tmp_path) as board:
         series = result_samples.user_series(USERS)
         await board.emit(SeriesStepEnded(replace(series, points=series.points[:1])))
@@ -190,7 +187,7 @@ async def test_the_graphs_follow_a_series_that_goes_on(tmp_path: Path) -> None:
         assert "3 of 4 steps are over" in board.text()
 
 
-async def test_a_dialog_that_is_open_is_not_covered_by_the_end_of_a_series(tmp_path: Path) -> None:
+async def test_a_dialog_that_is_open_is_not_covered_by_the_end_of_a_series(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("question_mark")
         await board.emit(SeriesEnded(result_samples.user_series(USERS)))
@@ -201,7 +198,7 @@ async def test_a_dialog_that_is_open_is_not_covered_by_the_end_of_a_series(tmp_p
 @pytest.mark.parametrize(
     "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 60)])]
 )
-async def test_a_sweep_is_shown_at_every_size(tmp_path: Path, size: tuple[int, int]) -> None:
+async def test_a_sweep_is_shown_at_every_size(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.emit(SeriesEnded(result_samples.sweep()))
         await board.drawn()
@@ -211,7 +208,7 @@ async def test_a_sweep_is_shown_at_every_size(tmp_path: Path, size: tuple[int, i
         )
 
 
-async def test_a_warm_up_is_shown_while_it_lasts(tmp_path: Path) -> None:
+async def test_a_warm_up_is_shown_while_it_lasts(tmp_path):
     async with open_screen(tmp_path) as board:
         at = board.clock.now
         started = ScenarioStarted("write-10u", at, 10, 15.0, 100, 1024, warmup_s=5.0, run=2, runs=3, step="step 1 of 2")
@@ -233,7 +230,7 @@ async def test_a_warm_up_is_shown_while_it_lasts(tmp_path: Path) -> None:
         assert "step 1 of 2" in text
 
 
-async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path: Path) -> None:
+async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         await board.emit(ScenarioStarted("read-10u", board.clock.now, 10, 15.0, 100, 1024))
         result = result_samples.repeated([100, 104, 96, 102, 98])

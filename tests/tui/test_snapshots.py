@@ -1,26 +1,18 @@
 """Pictures of the screen at four sizes, and of its dialogs; `pytest --snapshot-update` takes new ones."""
 
-from __future__ import annotations
-
 import time
-from collections.abc import Callable, Iterator
-from pathlib import Path
 
 import pytest
-from textual.pilot import Pilot
 
 from confman_tui.cluster.states import NodeState
 from confman_tui.session.events import ClusterChanged, Event, Phase, PhaseChanged, SeriesEnded
-from confman_tui.tui.app import ConfmanApp
 from tests.support import result_samples, screen_story
 from tests.support.fake_session import FakeSession
 from tests.support.screen import ScreenUnderTest, TestClock, make_app
 
-Compare = Callable[..., bool]
-
 
 @pytest.fixture(autouse=True)
-def utc(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+def utc(monkeypatch):
     """Times of day are the same everywhere."""
     monkeypatch.setenv("TZ", "UTC")
     time.tzset()
@@ -29,14 +21,12 @@ def utc(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     time.tzset()
 
 
-def staged(
-    folder: Path, *keys: str, events: list[tuple[float, Event]] | None = None, toasts: bool = True
-) -> tuple[ConfmanApp, object]:
+def staged(folder, *keys, events=None, toasts=True):
     """An app, and what brings it to the moment of the picture."""
     session, clock = FakeSession(), TestClock()
     app = make_app(folder, session, clock)
 
-    async def before(pilot: Pilot[int]) -> None:
+    async def before(pilot):
         board = ScreenUnderTest(app, session, clock, pilot)
         await board.play(list(screen_story.election_run(screen_story.START)) if events is None else events)
         clock.now += 0.3
@@ -51,13 +41,13 @@ def staged(
 
 
 @pytest.mark.parametrize("size", [(60, 20), (80, 24), (120, 40), (200, 60)], ids=lambda size: f"{size[0]}x{size[1]}")
-def test_an_election_during_a_run(tmp_path: Path, snap_compare: Compare, size: tuple[int, int]) -> None:
+def test_an_election_during_a_run(tmp_path, snap_compare, size):
     app, before = staged(tmp_path)
     assert snap_compare(app, terminal_size=size, run_before=before)
 
 
 @pytest.mark.parametrize("size", [(60, 20), (80, 24), (120, 40), (200, 60)], ids=lambda size: f"{size[0]}x{size[1]}")
-def test_a_run_with_a_rate_during_a_stall(tmp_path: Path, snap_compare: Compare, size: tuple[int, int]) -> None:
+def test_a_run_with_a_rate_during_a_stall(tmp_path, snap_compare, size):
     events: list[tuple[float, Event]] = [(screen_story.START, event) for event in screen_story.found()]
     events += screen_story.stall(screen_story.START + 3)
     app, before = staged(tmp_path, events=events)
@@ -65,12 +55,12 @@ def test_a_run_with_a_rate_during_a_stall(tmp_path: Path, snap_compare: Compare,
 
 
 @pytest.mark.parametrize("size", [(80, 24), (120, 40)], ids=lambda size: f"{size[0]}x{size[1]}")
-def test_a_saturated_generator(tmp_path: Path, snap_compare: Compare, size: tuple[int, int]) -> None:
+def test_a_saturated_generator(tmp_path, snap_compare, size):
     app, before = staged(tmp_path, events=list(screen_story.saturated_run(screen_story.START)), toasts=False)
     assert snap_compare(app, terminal_size=size, run_before=before)
 
 
-def test_no_cluster(tmp_path: Path, snap_compare: Compare) -> None:
+def test_no_cluster(tmp_path, snap_compare):
     states = dict.fromkeys(range(3), NodeState.REFUSED)
     view = screen_story.view(screen_story.START + 2, leader=None, states=states, detail="connection refused")
     events: list[tuple[float, Event]] = [
@@ -82,13 +72,13 @@ def test_no_cluster(tmp_path: Path, snap_compare: Compare) -> None:
     assert snap_compare(app, terminal_size=(80, 24), run_before=before)
 
 
-def test_the_details_of_a_scenario(tmp_path: Path, snap_compare: Compare) -> None:
+def test_the_details_of_a_scenario(tmp_path, snap_compare):
     app, before = staged(tmp_path, "tab", "tab", "enter")
     assert snap_compare(app, terminal_size=(120, 40), run_before=before)
 
 
 @pytest.mark.parametrize("size", [(80, 24), (120, 40)], ids=lambda size: f"{size[0]}x{size[1]}")
-def test_the_drill(tmp_path: Path, snap_compare: Compare, size: tuple[int, int]) -> None:
+def test_the_drill(tmp_path, snap_compare, size):
     events = [
         (screen_story.START, event)
         for event in [*screen_story.found(), *screen_story.drill(screen_story.START, rounds=4)]
@@ -105,7 +95,7 @@ SIZES = pytest.mark.parametrize(
 
 
 @SIZES
-def test_a_series_of_users(tmp_path: Path, snap_compare: Compare, size: tuple[int, int]) -> None:
+def test_a_series_of_users(tmp_path, snap_compare, size):
     series = result_samples.user_series(
         {1: 1500, 10: 3000, 50: 3100, 100: 3050}, files=("results/small-read-10u_users.csv",)
     )
@@ -115,7 +105,7 @@ def test_a_series_of_users(tmp_path: Path, snap_compare: Compare, size: tuple[in
 
 
 @SIZES
-def test_a_sweep(tmp_path: Path, snap_compare: Compare, size: tuple[int, int]) -> None:
+def test_a_sweep(tmp_path, snap_compare, size):
     events = [(screen_story.START, event) for event in [*screen_story.found(), SeriesEnded(result_samples.sweep())]]
     app, before = staged(tmp_path, events=events)
     assert snap_compare(app, terminal_size=size, run_before=before)

@@ -1,7 +1,5 @@
 """The model of the screen, fed with events, without Textual."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.cluster.elections import FaultKind, WriteWindow
@@ -26,14 +24,14 @@ from confman_tui.session.events import (
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.log import MOST_LINES, Topic
 from confman_tui.tui.rows import RowStatus
-from confman_tui.tui.state import UiState, initial
+from confman_tui.tui.state import initial
 from confman_tui.tui.updates import apply, asked
 from tests.support import screen_story
 
 T = screen_story.START
 
 
-def played(*, until: float = 1e12) -> UiState:
+def played(*, until=1e12):
     state = initial(CATALOGUE)
     for at, event in screen_story.election_run(T):
         if at <= T + until:
@@ -41,7 +39,7 @@ def played(*, until: float = 1e12) -> UiState:
     return state
 
 
-def test_a_session_ends_in_the_figures_of_both_scenarios() -> None:
+def test_a_session_ends_in_the_figures_of_both_scenarios():
     state = played()
     done, running = state.rows["write-1u"], state.rows["write-10u"]
     assert done.status is RowStatus.DONE
@@ -55,7 +53,7 @@ def test_a_session_ends_in_the_figures_of_both_scenarios() -> None:
     assert state.done_to[screen_story.NODES[0]].kind is FaultKind.KILL
 
 
-def test_each_change_stands_once_in_the_log() -> None:
+def test_each_change_stands_once_in_the_log():
     texts = [line.text for line in played().log.lines]
     assert len(texts) == len(set(texts))
     assert "kill :6100 (you)" in texts
@@ -64,7 +62,7 @@ def test_each_change_stands_once_in_the_log() -> None:
     assert any(text.startswith("election after kill :6100 → :6200, term 7: 1.62 s without writes") for text in texts)
 
 
-def test_gauges_are_no_news_but_a_change_of_state_is() -> None:
+def test_gauges_are_no_news_but_a_change_of_state_is():
     state = played(until=40)
     assert not apply(state, ClusterChanged(screen_story.view(T + 41), 0.0, news=False), T + 41)
     changed = screen_story.view(T + 42, states={2: NodeState.REFUSED})
@@ -75,7 +73,7 @@ def test_gauges_are_no_news_but_a_change_of_state_is() -> None:
     assert apply(state, NoticeGiven(Level.INFO, "hello", T + 43), T + 43)
 
 
-def test_a_run_is_steady_from_its_start_until_something_happens() -> None:
+def test_a_run_is_steady_from_its_start_until_something_happens():
     state = initial(CATALOGUE)
     apply(state, ClusterChanged(screen_story.view(T), 0.0), T)
     assert not state.steady
@@ -89,7 +87,7 @@ def test_a_run_is_steady_from_its_start_until_something_happens() -> None:
     assert not state.steady
 
 
-def test_the_rate_of_acknowledged_writes_is_that_of_the_last_known_second() -> None:
+def test_the_rate_of_acknowledged_writes_is_that_of_the_last_known_second():
     state = initial(CATALOGUE)
     apply(state, screen_story.acknowledgements(T + 10, 200), T + 10)
     apply(state, screen_story.acknowledgements(T + 11, 100), T + 11)
@@ -100,7 +98,7 @@ def test_the_rate_of_acknowledged_writes_is_that_of_the_last_known_second() -> N
     assert state.open_window == window
 
 
-def test_scenarios_asked_for_wait_in_a_queue_that_ends_with_the_series() -> None:
+def test_scenarios_asked_for_wait_in_a_queue_that_ends_with_the_series():
     state = played(until=29)
     asked(state, ("read-1u", "read-10u"))
     assert [row.scenario.name for row in state.rows.values() if row.status is RowStatus.QUEUED] == state.queue
@@ -113,7 +111,7 @@ def test_scenarios_asked_for_wait_in_a_queue_that_ends_with_the_series() -> None
     assert state.rows["read-1u"].status is RowStatus.DONE
 
 
-def test_the_exit_code_speaks_of_lost_writes_for_good() -> None:
+def test_the_exit_code_speaks_of_lost_writes_for_good():
     state = initial(CATALOGUE)
     assert state.exit_code == EXIT_NO_CLUSTER
     apply(state, PhaseChanged(Phase.IDLE, T), T)
@@ -125,7 +123,7 @@ def test_the_exit_code_speaks_of_lost_writes_for_good() -> None:
     assert state.exit_code == EXIT_LOST
 
 
-def test_a_verification_that_was_stopped_is_no_pass_anywhere() -> None:
+def test_a_verification_that_was_stopped_is_no_pass_anywhere():
     state = played(until=29)
     stopped = Verification(acknowledged=12_339, checked=80, unread=12_259, note="stopped after 80 of 12,339 writes")
     apply(state, VerificationEnded("write-10u", stopped), T + 30)
@@ -137,21 +135,21 @@ def test_a_verification_that_was_stopped_is_no_pass_anywhere() -> None:
     assert str(state.rows["write-10u"].verdict) == "not judged: writes not judged"
 
 
-def test_a_run_with_other_users_ends_in_the_row_of_its_scenario() -> None:
+def test_a_run_with_other_users_ends_in_the_row_of_its_scenario():
     state = played(until=29)
     ended = replace(screen_story.result("read-10u", 50, T + 15, T + 29), name="read-50u", scenario="read-10u")
     apply(state, ScenarioEnded(ended), T + 30)
     assert state.rows["read-10u"].result is ended
 
 
-def test_nothing_judged_is_never_shown_as_a_pass() -> None:
+def test_nothing_judged_is_never_shown_as_a_pass():
     state = played(until=29)
     apply(state, VerificationEnded("read-1u", Verification(note="no acknowledged write")), T + 30)
     assert state.log.lines[-1].text == "read-1u not verified: no acknowledged write"
     assert state.exit_code == EXIT_OK
 
 
-def test_the_log_is_bounded_and_can_be_narrowed() -> None:
+def test_the_log_is_bounded_and_can_be_narrowed():
     state = played()
     apply(state, NoticeGiven(Level.ERROR, "disk full", T + 60), T + 60)
     problems = state.log.newest_first(Topic.PROBLEMS)
@@ -163,7 +161,7 @@ def test_the_log_is_bounded_and_can_be_narrowed() -> None:
     assert state.log.total > MOST_LINES
 
 
-def test_leftovers_removed_are_leftovers_no_more() -> None:
+def test_leftovers_removed_are_leftovers_no_more():
     state = initial(CATALOGUE)
     apply(state, LeftoversFound(("bench-small-000",)), T)
     assert len(state.leftovers) == 1

@@ -1,11 +1,8 @@
 """The terminal around the screen: variables that mislead, and where copied text goes."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess
-from pathlib import Path
 
 import pytest
 
@@ -25,15 +22,15 @@ from tests.support.screen import open_screen
         ({"TERM": "linux", "COLORTERM": "truecolor"}, set()),
     ],
 )
-def test_variables_of_another_terminal_are_dropped(given: dict[str, str], kept: set[str]) -> None:
+def test_variables_of_another_terminal_are_dropped(given, kept):
     terminal.drop_misleading(given)
     assert given.keys() & {"COLORTERM", "NO_COLOR"} == kept
 
 
 @pytest.mark.heavy
 @pytest.mark.skipif(shutil.which("tmux") is None, reason="needs tmux")
-async def test_in_tmux_its_buffer_gets_what_is_copied(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    def tmux(*command: str) -> str:
+async def test_in_tmux_its_buffer_gets_what_is_copied(tmp_path, monkeypatch):
+    def tmux(*command):
         all_words = ["tmux", "-f", os.devnull, "-S", str(tmp_path / "socket"), *command]
         return subprocess.run(all_words, capture_output=True, text=True, check=True).stdout
 

@@ -1,7 +1,5 @@
 """The private parts of Textual that are reached into are as expected; what is put in their place does its work."""
 
-from __future__ import annotations
-
 import importlib
 import inspect
 import pkgutil
@@ -42,13 +40,13 @@ A_PRIVATE_NAME = re.compile(
 
 
 @cache
-def private_names(module: str) -> frozenset[str]:
+def private_names(module):
     """Those of the module's classes."""
     text = Path(importlib.import_module(module).__file__ or "").read_text(encoding="utf-8")
     return frozenset("".join(found) for found in A_PRIVATE_NAME.findall(text))
 
 
-def test_no_other_module_replaces_a_private_name_of_textual() -> None:
+def test_no_other_module_replaces_a_private_name_of_textual():
     """Also not by chance: Textual says nothing when a widget's own attribute takes the place of one of its own."""
     replaced = {}
     for found in pkgutil.walk_packages(tui.__path__, f"{tui.__name__}."):
@@ -61,7 +59,7 @@ def test_no_other_module_replaces_a_private_name_of_textual() -> None:
 
 
 @given(st.lists(st.text("ab ä界", min_size=1, max_size=4), max_size=6), st.data())
-def test_a_line_is_cut_as_textual_cuts_it(texts: list[str], data: st.DataObject) -> None:
+def test_a_line_is_cut_as_textual_cuts_it(texts, data):
     line = Strip([Segment(text, Style(bold=bool(at % 2))) for at, text in enumerate(texts)])
     begin = data.draw(st.integers(0, line.cell_length))
     end = data.draw(st.integers(begin, line.cell_length))
@@ -70,7 +68,7 @@ def test_a_line_is_cut_as_textual_cuts_it(texts: list[str], data: st.DataObject)
     assert cut.simplify() == line.crop(begin, end).simplify()
 
 
-def test_each_run_is_written_at_its_place_and_a_shared_background_stated_once() -> None:
+def test_each_run_is_written_at_its_place_and_a_shared_background_stated_once():
     segments = [Segment("a", Style.parse("#ff0000 on #101010")), Segment("b", Style.parse("#00ff00 on #101010"))]
     update = CellsUpdate([(0, 4, segments), (2, 0, [Segment("cd")])])
     assert update.render_segments(PLAIN) == "\x1b[1;5Hab\x1b[3;1Hcd"
@@ -92,7 +90,7 @@ styles = st.builds(
 Cells = dict[tuple[int, int], tuple[str, tuple[str, ...]]]
 
 
-def on_terminal(ansi: str) -> Cells:
+def on_terminal(ansi):
     """By line and column, each character that a terminal shows, with the SGR codes that hold for it."""
     codes: dict[str, str] = {}
     cells: Cells = {}
@@ -124,7 +122,7 @@ def on_terminal(ansi: str) -> Cells:
 
 @given(st.lists(st.tuples(st.text("abc ", min_size=1, max_size=3), st.one_of(st.none(), styles)), max_size=12))
 @pytest.mark.parametrize("system", [ColorSystem.STANDARD, ColorSystem.EIGHT_BIT, ColorSystem.TRUECOLOR])
-def test_it_looks_as_rich_would_have_it(system: ColorSystem, parts: list[tuple[str, Style | None]]) -> None:
+def test_it_looks_as_rich_would_have_it(system, parts):
     segments = [Segment(text, style) for text, style in parts]
     writer = SegmentWriter(system)
     writer.write(segments)
@@ -134,7 +132,7 @@ def test_it_looks_as_rich_would_have_it(system: ColorSystem, parts: list[tuple[s
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("key", ["", "question_mark", "enter"], ids=["dashboard", "help", "details"])
-async def test_the_changed_cells_are_written_and_look_as_textual_would_have_them(key: str, tmp_path: Path) -> None:
+async def test_the_changed_cells_are_written_and_look_as_textual_would_have_them(key, tmp_path):
     """Regions anywhere: in one pane, over several, over borders, under a toast, all at once."""
     random = Random(1)
     async with open_screen(tmp_path) as board:
@@ -163,12 +161,12 @@ async def test_the_changed_cells_are_written_and_look_as_textual_would_have_them
             assert written[0] == wanted
 
 
-def test_textuals_partial_updates_are_as_expected() -> None:
+def test_textuals_partial_updates_are_as_expected():
     assert textual_hacks.write_only_changes()
     assert textual_hacks.write_only_changes(), "twice is fine"
 
 
-def test_a_paste_without_its_end_is_over_after_a_while(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_paste_without_its_end_is_over_after_a_while(monkeypatch):
     now = 100.0
     monkeypatch.setattr(textual_hacks.time, "monotonic", lambda: now)
     pasted = "\x1b[200~some text"

@@ -1,9 +1,6 @@
 """The row of thresholds: there only where something is demanded, at every size; in the details, and after the run."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -18,7 +15,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.tui.base_app import Panes
 from tests.support import screen_story
-from tests.support.screen import ScreenUnderTest, open_screen
+from tests.support.screen import open_screen
 
 START = screen_story.START + 3
 SIZES = [(60, 20), (60, 24), (80, 24), (100, 24), (120, 40), (160, 50), (200, 60)]
@@ -31,9 +28,7 @@ NONE_LOST = replace(LOST, state=ThresholdState.HELD, value=0)
 UNKNOWN = replace(LOST, state=ThresholdState.UNKNOWN, why="no writes were verified")
 
 
-async def running(
-    board: ScreenUnderTest, *thresholds: ThresholdResult, broken: tuple[ThresholdResult, ...] = ()
-) -> None:
+async def running(board, *thresholds, broken=()):
     """A run of write-10u in its third second, with these thresholds."""
     await board.emit(PhaseChanged(Phase.RUNNING, START), ScenarioStarted("write-10u", START, 10, 15.0, 100, 1024))
     for second in (1, 2, 3):
@@ -47,14 +42,14 @@ async def running(
     await board.pilot.pause()
 
 
-def row(board: ScreenUnderTest) -> str:
+def row(board):
     """The line of thresholds; empty where there is none."""
     pane = board.app.dashboard.threshold_row
     return board.lines()[pane.region.y].strip() if pane.display else ""
 
 
 @pytest.mark.heavy
-async def test_the_row_stands_at_every_size_and_overlaps_nothing(tmp_path: Path) -> None:
+async def test_the_row_stands_at_every_size_and_overlaps_nothing(tmp_path):
     async with open_screen(tmp_path) as board:
         for size in SIZES:
             await board.pilot.resize_terminal(*size)
@@ -76,7 +71,7 @@ async def test_the_row_stands_at_every_size_and_overlaps_nothing(tmp_path: Path)
             assert board.app.dashboard.throughput.region.height == graphs
 
 
-def check_panes(board: ScreenUnderTest, height: int) -> None:
+def check_panes(board, height):
     """They fit the screen, apart from one another, and the graph is there."""
     dashboard = board.app.dashboard
     panes = [pane for pane in dashboard.children if pane.display and pane.region.area]
@@ -86,13 +81,13 @@ def check_panes(board: ScreenUnderTest, height: int) -> None:
     assert dashboard.throughput.region.height >= 5
 
 
-async def test_below_the_least_size_there_is_none(tmp_path: Path) -> None:
+async def test_below_the_least_size_there_is_none(tmp_path):
     async with open_screen(tmp_path, (50, 14)) as board:
         await running(board, SLOW)
         assert row(board) == ""
 
 
-async def test_many_on_a_narrow_screen_show_the_broken_ones_and_count_the_others(tmp_path: Path) -> None:
+async def test_many_on_a_narrow_screen_show_the_broken_ones_and_count_the_others(tmp_path):
     async with open_screen(tmp_path, (60, 24)) as board:
         others = [replace(FAST, expression=f"write.p({percent})<50ms") for percent in range(90, 99)]
         await running(board, *others, LOST, SLOW)
@@ -104,7 +99,7 @@ async def test_many_on_a_narrow_screen_show_the_broken_ones_and_count_the_others
         assert row(board).endswith("…")
 
 
-async def test_a_broken_threshold_is_reported_once_in_a_note_and_in_the_log(tmp_path: Path) -> None:
+async def test_a_broken_threshold_is_reported_once_in_a_note_and_in_the_log(tmp_path):
     async with open_screen(tmp_path) as board:
         await running(board, SLOW, broken=(SLOW,))
         words = "write-10u: threshold write.p(99)<50ms is broken: 61.2 ms"
@@ -112,7 +107,7 @@ async def test_a_broken_threshold_is_reported_once_in_a_note_and_in_the_log(tmp_
         assert [line.text for line in board.app.state.log.lines if "threshold" in line.text] == [words]
 
 
-async def test_after_the_run_the_row_stays_and_the_verdict_counts_them(tmp_path: Path) -> None:
+async def test_after_the_run_the_row_stays_and_the_verdict_counts_them(tmp_path):
     async with open_screen(tmp_path, (200, 60)) as board:
         await running(board, FAST, LOST)
         result = replace(screen_story.result("write-10u", 10, START, START + 15), thresholds=(SLOW, NONE_LOST))
@@ -129,7 +124,7 @@ async def test_after_the_run_the_row_stays_and_the_verdict_counts_them(tmp_path:
 
 
 @pytest.mark.heavy
-async def test_the_details_show_thresholds_during_and_after_the_run(tmp_path: Path) -> None:
+async def test_the_details_show_thresholds_during_and_after_the_run(tmp_path):
     async with open_screen(tmp_path) as board:
         await running(board, SLOW, WINDOW)
         board.app.show_details("write-10u")

@@ -1,9 +1,6 @@
 """What the screen says: offline, waiting, electing, at its limit; and strings of others as text."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from textual.geometry import Region
@@ -40,14 +37,14 @@ HOSTILE = (
 )
 
 
-async def test_that_no_certificate_is_checked_stands_in_the_header(tmp_path: Path) -> None:
+async def test_that_no_certificate_is_checked_stands_in_the_header(tmp_path):
     async with open_screen(tmp_path) as board:
         assert "insecure" not in board.text()
         await board.emit(replace(screen_story.configuration(demo=False), insecure=True))
         assert "insecure" in board.text()
 
 
-async def test_the_offline_screen_lists_the_tried_addresses_and_the_next_steps(tmp_path: Path) -> None:
+async def test_the_offline_screen_lists_the_tried_addresses_and_the_next_steps(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         now = board.clock.now
         states = dict.fromkeys(range(3), NodeState.REFUSED)
@@ -74,7 +71,7 @@ async def test_the_offline_screen_lists_the_tried_addresses_and_the_next_steps(t
         assert "start the demo cluster" in board.text()
 
 
-async def test_a_refused_key_is_not_called_a_missing_cluster(tmp_path: Path) -> None:
+async def test_a_refused_key_is_not_called_a_missing_cluster(tmp_path):
     async with open_screen(tmp_path) as board:
         refused = "401 from node1: the API key was refused; --api-key or CONFMAN_BENCH_API_KEY"
         await board.emit(PhaseChanged(Phase.OFFLINE, board.clock.now, refused))
@@ -86,7 +83,7 @@ async def test_a_refused_key_is_not_called_a_missing_cluster(tmp_path: Path) -> 
 @pytest.mark.parametrize(
     "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 50)])]
 )
-async def test_a_note_hides_neither_keys_nor_the_newest_line_of_the_log(tmp_path: Path, size: tuple[int, int]) -> None:
+async def test_a_note_hides_neither_keys_nor_the_newest_line_of_the_log(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.emit(NoticeGiven(Level.WARNING, "the disk is full", board.clock.now))
         await board.pilot.pause()
@@ -107,7 +104,7 @@ async def test_a_note_hides_neither_keys_nor_the_newest_line_of_the_log(tmp_path
         assert not [name for name, region in regions.items() if region.overlaps(note.region)]
 
 
-async def test_the_key_of_reviving_is_that_of_trying_again_when_offline(tmp_path: Path) -> None:
+async def test_the_key_of_reviving_is_that_of_trying_again_when_offline(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("r")
         assert board.asked("retry") == []
@@ -116,7 +113,7 @@ async def test_the_key_of_reviving_is_that_of_trying_again_when_offline(tmp_path
         assert board.asked("retry") == [("retry",)]
 
 
-async def test_waits_show_their_progress_and_the_way_out(tmp_path: Path) -> None:
+async def test_waits_show_their_progress_and_the_way_out(tmp_path):
     async with open_screen(tmp_path) as board:
         now = board.clock.now
         await board.emit(PhaseChanged(Phase.SEEDING, now), ProgressMade(Phase.SEEDING, 2500, 10_000, 812.0, 9.2))
@@ -132,7 +129,7 @@ async def test_waits_show_their_progress_and_the_way_out(tmp_path: Path) -> None
         assert "10/200 keys" in board.text()
 
 
-async def test_how_closely_the_cluster_is_watched_stands_at_the_top(tmp_path: Path) -> None:
+async def test_how_closely_the_cluster_is_watched_stands_at_the_top(tmp_path):
     async with open_screen(tmp_path, size=(160, 40)) as board:
         now = board.clock.now
         await board.emit(WatchModeChanged(False, now, "", WatchPace()))
@@ -141,7 +138,7 @@ async def test_how_closely_the_cluster_is_watched_stands_at_the_top(tmp_path: Pa
         assert "watch alert 50 ms" in board.text()
 
 
-async def test_writes_are_judged_by_acknowledgements_not_by_readiness(tmp_path: Path) -> None:
+async def test_writes_are_judged_by_acknowledgements_not_by_readiness(tmp_path):
     async with open_screen(tmp_path) as board:
         assert "nothing writes now" in board.text()
         now = board.clock.now
@@ -158,7 +155,7 @@ async def test_writes_are_judged_by_acknowledgements_not_by_readiness(tmp_path: 
         assert "★ :6100 leads" in board.text(), "a leader stands there all the while"
 
 
-async def test_no_leader_says_why(tmp_path: Path) -> None:
+async def test_no_leader_says_why(tmp_path):
     async with open_screen(tmp_path) as board:
         now = board.clock.now
         states = {0: NodeState.NOT_READY, 1: NodeState.REFUSED, 2: NodeState.SILENT}
@@ -169,7 +166,7 @@ async def test_no_leader_says_why(tmp_path: Path) -> None:
         assert "no leader (term 9, :6200 elected, not serving)" in board.text()
 
 
-async def test_a_leader_that_was_not_given_is_named(tmp_path: Path) -> None:
+async def test_a_leader_that_was_not_given_is_named(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         now = board.clock.now
         two = screen_story.NODES[1:]
@@ -187,7 +184,7 @@ async def test_a_leader_that_was_not_given_is_named(tmp_path: Path) -> None:
         assert "not among --nodes" not in board.text()
 
 
-async def test_d_starts_the_demo_cluster_as_soon_as_every_node_refuses(tmp_path: Path) -> None:
+async def test_d_starts_the_demo_cluster_as_soon_as_every_node_refuses(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         now = board.clock.now
         await board.emit(screen_story.configuration(demo=False), PhaseChanged(Phase.FINDING, now))
@@ -202,7 +199,7 @@ async def test_d_starts_the_demo_cluster_as_soon_as_every_node_refuses(tmp_path:
         assert board.asked("start_demo") == [("start_demo",)]
 
 
-async def test_never_leader_for_a_node_that_does_not_serve(tmp_path: Path) -> None:
+async def test_never_leader_for_a_node_that_does_not_serve(tmp_path):
     async with open_screen(tmp_path) as board:
         now = board.clock.now
         states = {0: NodeState.STALE_LEADER, 1: NodeState.ELECTED}
@@ -213,7 +210,7 @@ async def test_never_leader_for_a_node_that_does_not_serve(tmp_path: Path) -> No
 
 
 @pytest.mark.heavy
-async def test_every_state_has_its_glyph_and_word_on_card_and_line(tmp_path: Path) -> None:
+async def test_every_state_has_its_glyph_and_word_on_card_and_line(tmp_path):
     async with open_screen(tmp_path) as board:
         for size in ((120, 40), (80, 24)):
             await board.pilot.resize_terminal(*size)
@@ -228,7 +225,7 @@ async def test_every_state_has_its_glyph_and_word_on_card_and_line(tmp_path: Pat
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("size", [(60, 20), pytest.param((120, 40), marks=pytest.mark.slow), (200, 60)])
-async def test_hostile_strings_are_text_everywhere(tmp_path: Path, size: tuple[int, int]) -> None:
+async def test_hostile_strings_are_text_everywhere(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         now = board.clock.now
         for string in HOSTILE:
@@ -254,7 +251,7 @@ async def test_hostile_strings_are_text_everywhere(tmp_path: Path, size: tuple[i
         assert "␛[2J" in board.text()
 
 
-async def test_a_small_screen_names_the_scenarios_before_the_first_run(tmp_path: Path) -> None:
+async def test_a_small_screen_names_the_scenarios_before_the_first_run(tmp_path):
     for size in ((80, 24), (60, 20)):
         async with open_screen(tmp_path, size) as board:
             for scenario in CATALOGUE:
@@ -262,7 +259,7 @@ async def test_a_small_screen_names_the_scenarios_before_the_first_run(tmp_path:
 
 
 @pytest.mark.parametrize("size", [(160, 45), (80, 24)])
-async def test_a_run_that_lost_a_write_gets_no_tick(size: tuple[int, int], tmp_path: Path) -> None:
+async def test_a_run_that_lost_a_write_gets_no_tick(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         now = board.clock.now
         kept = screen_story.result("write-10u", 10, now, now + 30)
@@ -277,7 +274,7 @@ async def test_a_run_that_lost_a_write_gets_no_tick(size: tuple[int, int], tmp_p
         assert "✗ 30.0 s" in board.text()
 
 
-async def test_the_header_says_that_the_demo_cluster_waits_for_its_disks(tmp_path: Path) -> None:
+async def test_the_header_says_that_the_demo_cluster_waits_for_its_disks(tmp_path):
     async with open_screen(tmp_path, size=(160, 40)) as board:
         assert "demo cluster" in board.text()
         assert "fsync" not in board.text()
@@ -286,9 +283,7 @@ async def test_the_header_says_that_the_demo_cluster_waits_for_its_disks(tmp_pat
 
 
 @pytest.mark.parametrize("size", [(120, 40), (80, 24)], ids=["boxes", "lines"])
-async def test_the_card_of_a_node_that_ended_by_itself_says_why_until_it_answers(
-    size: tuple[int, int], tmp_path: Path
-) -> None:
+async def test_the_card_of_a_node_that_ended_by_itself_says_why_until_it_answers(size, tmp_path):
     async with open_screen(tmp_path, size=size) as board:
         away = screen_story.NODES[1]
         down = screen_story.view(board.clock.now, states={1: NodeState.REFUSED}, detail="connection refused")

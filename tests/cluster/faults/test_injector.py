@@ -1,7 +1,5 @@
 """What may be done to which node, and what is asked first."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -19,28 +17,28 @@ ISOLATE, HEAL, RESTART = FaultKind.ISOLATE, FaultKind.HEAL, FaultKind.RESTART
 DEMO = FaultMeans(demo=True)
 
 
-def means(allow: bool = True, restart: bool = True) -> FaultMeans:
+def means(allow=True, restart=True):
     return FaultMeans(signals=allow, commands={RESTART: "run {port}"} if restart else {})
 
 
 class Time:
     now = 100.0
 
-    def __call__(self) -> float:
+    def __call__(self):
         return self.now
 
 
-def demo(nodes: tuple[str, ...] = NODES) -> tuple[FaultInjector, Nodes]:
+def demo(nodes=NODES):
     control = Nodes(nodes)
     return FaultInjector(nodes, control, control.live, DEMO, clock=Time()), control
 
 
-def local(allow: bool = True, restart: bool = True, nodes: tuple[str, ...] = NODES) -> tuple[FaultInjector, Nodes]:
+def local(allow=True, restart=True, nodes=NODES):
     control = Nodes(nodes)
     return FaultInjector(nodes, control, control.live, means(allow, restart), clock=Time()), control
 
 
-def test_on_the_demo_cluster_at_once() -> None:
+def test_on_the_demo_cluster_at_once():
     injector, control = demo()
     plan = injector.preview(KILL, A)
     assert (plan.needs_confirmation, plan.warning, plan.target) == (False, "", f"pid 7: {A}")
@@ -51,7 +49,7 @@ def test_on_the_demo_cluster_at_once() -> None:
 
 
 @pytest.mark.parametrize("kind", [KILL, PAUSE, ISOLATE])
-def test_without_a_majority_left_it_asks_first(kind: FaultKind) -> None:
+def test_without_a_majority_left_it_asks_first(kind):
     injector, _ = demo()
     injector.cause(PAUSE, A)
     plan = injector.preview(kind, B)
@@ -59,7 +57,7 @@ def test_without_a_majority_left_it_asks_first(kind: FaultKind) -> None:
     assert "Only 1 of 3 nodes" in plan.warning
 
 
-def test_it_asks_although_the_polling_has_not_noticed_the_first_fault_yet() -> None:
+def test_it_asks_although_the_polling_has_not_noticed_the_first_fault_yet():
     control = Nodes()
     injector = FaultInjector(NODES, control, lambda: NODES, DEMO, clock=Time())
     injector.cause(ISOLATE, A)
@@ -67,7 +65,7 @@ def test_it_asks_although_the_polling_has_not_noticed_the_first_fault_yet() -> N
 
 
 @pytest.mark.parametrize("kind", [KILL, PAUSE, ISOLATE])
-def test_the_last_live_node_is_left_alone(kind: FaultKind) -> None:
+def test_the_last_live_node_is_left_alone(kind):
     injector, control = demo()
     injector.cause(KILL, A)
     injector.cause(KILL, B)
@@ -80,7 +78,7 @@ def test_the_last_live_node_is_left_alone(kind: FaultKind) -> None:
         single.cause(kind, A)
 
 
-def test_a_foreign_cluster_needs_leave_and_a_person() -> None:
+def test_a_foreign_cluster_needs_leave_and_a_person():
     injector, control = local(allow=False)
     for kind in (KILL, PAUSE):
         with pytest.raises(FaultRefusedError, match="--allow-faults"):
@@ -94,12 +92,12 @@ def test_a_foreign_cluster_needs_leave_and_a_person() -> None:
 
 
 @pytest.mark.parametrize(("is_demo", "at"), [(True, 100.0), (False, 100.2)])
-def test_the_fault_is_stamped_when_the_signal_is_sent(is_demo: bool, at: float) -> None:
+def test_the_fault_is_stamped_when_the_signal_is_sent(is_demo, at):
     """The demo sends it first and waits; for another cluster the process is looked for first."""
     injector, control = demo() if is_demo else local()
     kill = control.kill
 
-    def slow(node: str) -> None:
+    def slow(node):
         injector._clock.now += 0.2  # type: ignore[attr-defined]
         kill(node)
 
@@ -108,7 +106,7 @@ def test_the_fault_is_stamped_when_the_signal_is_sent(is_demo: bool, at: float) 
     assert injector.cause(KILL, A).at == at
 
 
-def test_a_foreign_kill_without_a_restart_command_is_described_as_such() -> None:
+def test_a_foreign_kill_without_a_restart_command_is_described_as_such():
     injector, _ = local(restart=False)
     assert "can't be undone" in injector.preview(KILL, A).warning
     assert injector.preview(PAUSE, A).warning == ""
@@ -120,13 +118,13 @@ def test_a_foreign_kill_without_a_restart_command_is_described_as_such() -> None
 
 
 @pytest.mark.parametrize("kind", [ISOLATE, HEAL])
-def test_isolating_is_for_the_demo_cluster(kind: FaultKind) -> None:
+def test_isolating_is_for_the_demo_cluster(kind):
     injector, _ = local()
     with pytest.raises(FaultRefusedError, match="demo cluster only"):
         injector.cause(kind, A)
 
 
-def test_a_process_that_does_not_answer_like_confman_is_left_alone() -> None:
+def test_a_process_that_does_not_answer_like_confman_is_left_alone():
     control = Nodes()
     injector = FaultInjector(NODES, control, lambda: (B, C), means(), clock=Time())
     with pytest.raises(FaultRefusedError, match=":6100 does not answer like a node of the cluster"):
@@ -134,7 +132,7 @@ def test_a_process_that_does_not_answer_like_confman_is_left_alone() -> None:
     assert control.did == []
 
 
-def test_unknown_nodes_and_doubled_faults_are_refused() -> None:
+def test_unknown_nodes_and_doubled_faults_are_refused():
     injector, _ = demo()
     with pytest.raises(FaultRefusedError, match="is not one of this cluster's nodes"):
         injector.cause(KILL, "http://127.0.0.1:9")
@@ -152,7 +150,7 @@ def test_unknown_nodes_and_doubled_faults_are_refused() -> None:
         injector.cause(RESTART, B)
 
 
-def test_revive_undoes_everything_once() -> None:
+def test_revive_undoes_everything_once():
     injector, control = demo()
     injector.cause(KILL, A)
     injector.cause(PAUSE, B)
@@ -168,7 +166,7 @@ def test_revive_undoes_everything_once() -> None:
     assert injector.revive() == ((), ())
 
 
-def test_a_failed_revival_is_reported_and_the_fault_remains() -> None:
+def test_a_failed_revival_is_reported_and_the_fault_remains():
     injector, control = demo()
     injector.cause(KILL, A)
     control.fails = "no such program"
@@ -179,7 +177,7 @@ def test_a_failed_revival_is_reported_and_the_fault_remains() -> None:
     assert len(injector.revive()[0]) == 1
 
 
-def test_resume_all_resumes_and_does_nothing_else() -> None:
+def test_resume_all_resumes_and_does_nothing_else():
     injector, control = demo()
     injector.cause(KILL, A)
     injector.cause(PAUSE, B)
@@ -189,7 +187,7 @@ def test_resume_all_resumes_and_does_nothing_else() -> None:
     assert A in control.dead
 
 
-def test_a_node_that_somebody_else_brought_back_can_be_hurt_again() -> None:
+def test_a_node_that_somebody_else_brought_back_can_be_hurt_again():
     injector, control = demo()
     injector.cause(KILL, A)
     control.dead.clear()
@@ -201,7 +199,7 @@ def test_a_node_that_somebody_else_brought_back_can_be_hurt_again() -> None:
 
 
 @given(st.lists(st.tuples(st.sampled_from(list(FaultKind)), st.sampled_from(NODES)), max_size=30), st.booleans())
-def test_one_node_always_stays_up_and_all_others_return(asked: list[tuple[FaultKind, str]], is_demo: bool) -> None:
+def test_one_node_always_stays_up_and_all_others_return(asked, is_demo):
     injector, control = demo() if is_demo else local()
     for kind, node in asked:
         try:
@@ -219,7 +217,7 @@ def test_one_node_always_stays_up_and_all_others_return(asked: list[tuple[FaultK
     assert injector.standing() == ()
 
 
-def test_worse_links_take_no_node_away_and_one_healing_undoes_all_of_them() -> None:
+def test_worse_links_take_no_node_away_and_one_healing_undoes_all_of_them():
     injector, control = demo()
     assert not injector.preview(FaultKind.SLOW, A).needs_confirmation
     slow = injector.cause(FaultKind.SLOW, A, amount=0.35)
@@ -235,7 +233,7 @@ def test_worse_links_take_no_node_away_and_one_healing_undoes_all_of_them() -> N
 
 
 @pytest.mark.parametrize("kind", [FaultKind.MUTE, FaultKind.DEAFEN, FaultKind.SLOW, FaultKind.LOSE])
-def test_other_clusters_links_are_not_ours(kind: FaultKind) -> None:
+def test_other_clusters_links_are_not_ours(kind):
     injector, control = local()
     with pytest.raises(FaultRefusedError, match="on the demo cluster only"):
         injector.cause(kind, A)

@@ -1,14 +1,10 @@
 """Faults on real processes that this program did not start."""
 
-from __future__ import annotations
-
 import os
 import signal
 import socket
 import subprocess
 import sys
-from collections.abc import Iterator
-from pathlib import Path
 
 import psutil
 import pytest
@@ -26,17 +22,17 @@ from tests.support.waiting import DEADLINE_S, wait_for
 
 
 @pytest.fixture
-def control() -> Iterator[UsersNodes]:
+def control():
     made = UsersNodes()
     yield made
     made.close()
 
 
-def stopped(process: psutil.Process) -> bool:
+def stopped(process):
     return bool(process.status() == psutil.STATUS_STOPPED)
 
 
-def test_pause_and_resume_the_listener(control: UsersNodes) -> None:
+def test_pause_and_resume_the_listener(control):
     as_control: NodeControl = control
     with listener() as (node, process):
         assert f"pid {process.pid}" in as_control.describe(node)
@@ -49,7 +45,7 @@ def test_pause_and_resume_the_listener(control: UsersNodes) -> None:
         wait_for(lambda: answering_pid(node) == process.pid)
 
 
-def test_kill_the_listener_and_a_paused_one(control: UsersNodes) -> None:
+def test_kill_the_listener_and_a_paused_one(control):
     with listener() as (node, process), listener() as (other, paused):
         control.kill(node)
         assert process.wait(DEADLINE_S) == -signal.SIGKILL
@@ -60,11 +56,11 @@ def test_kill_the_listener_and_a_paused_one(control: UsersNodes) -> None:
             control.kill(node)
 
 
-def test_a_prepared_fault_needs_no_search(control: UsersNodes, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_prepared_fault_needs_no_search(control, monkeypatch):
     """So that a schedule's fault is done at its time, however many processes there are."""
     searched: list[str] = []
 
-    def search(node: str) -> Listener:
+    def search(node):
         searched.append(node)
         return find_listener(node)
 
@@ -82,7 +78,7 @@ def test_a_prepared_fault_needs_no_search(control: UsersNodes, monkeypatch: pyte
         control.prepare("http://127.0.0.1:1")  # nobody listens there, which is said when something is done
 
 
-def test_close_resumes_what_is_paused() -> None:
+def test_close_resumes_what_is_paused():
     control = UsersNodes()
     with listener() as (node, process), listener() as (other, second):
         control.pause(node)
@@ -104,7 +100,7 @@ print(control.guard.pid, flush=True)
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("end", ["sigkill", "exit", "crash"])
-def test_the_program_ends_and_the_paused_node_is_resumed(end: str) -> None:
+def test_the_program_ends_and_the_paused_node_is_resumed(end):
     then = {"sigkill": "time.sleep(60)", "exit": "sys.exit(0)", "crash": "raise RuntimeError"}[end]
     with listener() as (node, process):
         driver = subprocess.Popen(
@@ -124,7 +120,7 @@ def test_the_program_ends_and_the_paused_node_is_resumed(end: str) -> None:
         wait_for(lambda: not psutil.pid_exists(guard) or psutil.Process(guard).status() == psutil.STATUS_ZOMBIE)
 
 
-def test_the_guard_outlives_what_a_terminal_sends() -> None:
+def test_the_guard_outlives_what_a_terminal_sends():
     control = UsersNodes()
     with listener() as (node, process):
         control.pause(node)
@@ -141,7 +137,7 @@ def test_the_guard_outlives_what_a_terminal_sends() -> None:
 
 
 @pytest.mark.heavy
-def test_a_killed_guard_is_replaced_before_the_next_pause(control: UsersNodes) -> None:
+def test_a_killed_guard_is_replaced_before_the_next_pause(control):
     with listener() as (node, process):
         control.pause(node)
         first = control.guard.pid
@@ -154,11 +150,11 @@ def test_a_killed_guard_is_replaced_before_the_next_pause(control: UsersNodes) -
         wait_for(lambda: stopped(process))
 
 
-def restarts(command: str) -> FaultMeans:
+def restarts(command):
     return FaultMeans(signals=True, commands={FaultKind.RESTART: command})
 
 
-def test_killed_and_started_again_by_the_restart_command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_killed_and_started_again_by_the_restart_command(tmp_path, monkeypatch):
     monkeypatch.setenv("CONFMAN_BENCH_API_KEY", "confman_secret")
     with listener() as (node, process):
         control = UsersNodes((node,), restarts(restart_command(tmp_path)), tmp_path / "logs")
@@ -181,7 +177,7 @@ def test_killed_and_started_again_by_the_restart_command(tmp_path: Path, monkeyp
     control.close()
 
 
-def test_a_restart_command_that_is_none() -> None:
+def test_a_restart_command_that_is_none():
     node = f"http://127.0.0.1:{free_port()}"
     control = UsersNodes((node,), restarts("/no/such/program {port}"))
     command = control.restart(node)
@@ -197,24 +193,24 @@ def test_a_restart_command_that_is_none() -> None:
 # What is refused
 
 
-def test_nobody_listens(control: UsersNodes) -> None:
+def test_nobody_listens(control):
     with pytest.raises(FaultRefusedError, match="no process listens on port"):
         control.describe(f"http://127.0.0.1:{free_port()}")
 
 
 @pytest.mark.parametrize("node", ["http://192.0.2.1:6100", "http://example.org:6100", "http://[2001:db8::1]:6100"])
-def test_a_node_that_is_not_on_loopback(control: UsersNodes, node: str) -> None:
+def test_a_node_that_is_not_on_loopback(control, node):
     with pytest.raises(FaultRefusedError, match="loopback"):
         control.kill(node)
 
 
-def test_the_program_itself(control: UsersNodes) -> None:
+def test_the_program_itself(control):
     server = socket.create_server(("127.0.0.1", 0))
     with server, pytest.raises(FaultRefusedError, match="this program itself"):
         control.kill(f"http://127.0.0.1:{server.getsockname()[1]}")
 
 
-def test_one_that_started_the_program() -> None:
+def test_one_that_started_the_program():
     source = (
         "import socket, subprocess, sys\n"
         "server = socket.create_server(('127.0.0.1', 0))\n"
@@ -230,7 +226,7 @@ def test_one_that_started_the_program() -> None:
     assert "this program was started by" in done.stdout
 
 
-def test_another_users_process(control: UsersNodes, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_another_users_process(control, monkeypatch):
     with listener() as (node, process):
         monkeypatch.setattr(os, "getuid", lambda: 54321)
         with pytest.raises(FaultRefusedError, match="belongs to another user"):
@@ -238,9 +234,7 @@ def test_another_users_process(control: UsersNodes, monkeypatch: pytest.MonkeyPa
         assert process.is_running()
 
 
-def test_another_users_process_that_the_system_does_not_show(
-    control: UsersNodes, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_another_users_process_that_the_system_does_not_show(control, monkeypatch):
     with listener() as (node, process):
         port = int(node.rpartition(":")[2])
         monkeypatch.setattr(local_process, "_listening", lambda asked: [("127.0.0.1", None)] if asked == port else [])
@@ -253,7 +247,7 @@ def test_another_users_process_that_the_system_does_not_show(
 
 
 @pytest.mark.skipif(os.getuid() != 0, reason="only root can start a process of another user")
-def test_a_real_process_of_another_user(control: UsersNodes) -> None:
+def test_a_real_process_of_another_user(control):
     source = (
         "import os, socket, time\nserver = socket.create_server(('127.0.0.1', 0))\nos.setuid(65534)\n"
         "print(server.getsockname()[1], flush=True)\ntime.sleep(60)"
@@ -272,7 +266,7 @@ def test_a_real_process_of_another_user(control: UsersNodes) -> None:
             process.stdout.close()
 
 
-def test_several_processes_on_one_port(control: UsersNodes) -> None:
+def test_several_processes_on_one_port(control):
     source = (
         "import os, socket, time\nserver = socket.create_server(('127.0.0.1', 0))\n"
         "pid = os.fork()\nif pid: print(server.getsockname()[1], pid, flush=True)\ntime.sleep(60)"
@@ -290,7 +284,7 @@ def test_several_processes_on_one_port(control: UsersNodes) -> None:
         process.stdout.close()
 
 
-def test_the_process_changed_since_it_was_shown(control: UsersNodes) -> None:
+def test_the_process_changed_since_it_was_shown(control):
     with listener() as (node, process):
         control.describe(node)
         process.kill()
@@ -309,7 +303,7 @@ def test_the_process_changed_since_it_was_shown(control: UsersNodes) -> None:
             other.wait(DEADLINE_S)
 
 
-def test_a_signal_never_hits_a_process_that_took_over_the_pid() -> None:
+def test_a_signal_never_hits_a_process_that_took_over_the_pid():
     with listener() as (node, process):
         found = find_listener(node)
         imposter = Listener(found.pid, found.created - 10.0, found.command)
@@ -320,14 +314,14 @@ def test_a_signal_never_hits_a_process_that_took_over_the_pid() -> None:
         assert not found.send(signal.SIGKILL)
 
 
-def test_isolating_is_for_the_demo_cluster(control: UsersNodes) -> None:
+def test_isolating_is_for_the_demo_cluster(control):
     for act in (control.isolate, control.heal):
         with pytest.raises(FaultRefusedError, match="demo cluster only"):
             act("http://127.0.0.1:1")
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "127.0.0.2", "0.0.0.0"])
-def test_the_address_counts_beside_the_port(control: UsersNodes, host: str) -> None:
+def test_the_address_counts_beside_the_port(control, host):
     with listener(host=host) as (node, process):
         assert find_listener(node).pid == process.pid
         other = f"http://127.0.0.3:{node.rpartition(':')[2]}"
@@ -341,7 +335,7 @@ def test_the_address_counts_beside_the_port(control: UsersNodes, host: str) -> N
 # What is shown
 
 
-def test_the_command_line_is_shown_without_secrets(control: UsersNodes) -> None:
+def test_the_command_line_is_shown_without_secrets(control):
     secret = "hunter2"
     extra = (
         "--api-key",
@@ -373,11 +367,11 @@ def test_the_command_line_is_shown_without_secrets(control: UsersNodes) -> None:
         (["n", "https://u:p@h/"], "n https://…@h/"),
     ],
 )
-def test_secrets_in_a_shown_command_are_hidden(arguments: list[str], shown: str) -> None:
+def test_secrets_in_a_shown_command_are_hidden(arguments, shown):
     assert shown_command(arguments) == shown
 
 
-def test_a_long_command_line_is_cut() -> None:
+def test_a_long_command_line_is_cut():
     assert len(shown_command(["x" * 1000])) <= 160
 
 
@@ -395,7 +389,7 @@ time.sleep(60)
 """
 
 
-def script(folder: Path, text: str) -> str:
+def script(folder, text):
     """A program that notes its arguments in the file ``did``, and then does that."""
     file = folder / "fault"
     file.write_text(f"#!/bin/sh\necho $* >> {folder}/did\n{text}\n")
@@ -403,16 +397,16 @@ def script(folder: Path, text: str) -> str:
     return str(file)
 
 
-def by_command(folder: Path, text: str = "") -> UsersNodes:
+def by_command(folder, text=""):
     means = FaultMeans(commands=dict.fromkeys(COMMANDED_KINDS, script(folder, text) + " {fault} {port}"))
     return UsersNodes((NODE,), means)
 
 
-def did(folder: Path) -> list[str]:
+def did(folder):
     return (folder / "did").read_text().splitlines() if (folder / "did").exists() else []
 
 
-def test_what_commands_have_paused_and_isolated_is_undone_at_the_end(tmp_path: Path) -> None:
+def test_what_commands_have_paused_and_isolated_is_undone_at_the_end(tmp_path):
     control = by_command(tmp_path)
     assert control.describe(NODE, FaultKind.ISOLATE) == f"{tmp_path}/fault isolate 2379"
     for cause in (control.isolate, control.pause, control.kill, control.restart):
@@ -426,7 +420,7 @@ def test_what_commands_have_paused_and_isolated_is_undone_at_the_end(tmp_path: P
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("text", ["", "[ $1 = resume ] || sleep 60"], ids=["returns", "hangs"])
-def test_a_killed_program_leaves_no_node_paused(tmp_path: Path, text: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_killed_program_leaves_no_node_paused(tmp_path, text, monkeypatch):
     driver = subprocess.Popen([sys.executable, "-c", COMMANDED, script(tmp_path, text), NODE], stdout=subprocess.PIPE)
     assert driver.stdout is not None
     driver.stdout.readline()
@@ -437,7 +431,7 @@ def test_a_killed_program_leaves_no_node_paused(tmp_path: Path, text: str, monke
     wait_for(lambda: did(tmp_path) == ["pause 2379", "resume 2379"])
 
 
-def test_a_command_that_fails_is_named_and_what_can_not_be_resumed_too(tmp_path: Path) -> None:
+def test_a_command_that_fails_is_named_and_what_can_not_be_resumed_too(tmp_path):
     control = by_command(tmp_path, "[ $1 = pause ] || { echo no route >&2; exit 7; }")
     control.pause(NODE)
     command = control.resume(NODE)

@@ -1,7 +1,5 @@
 """A node's answer at /metrics is parsed as recorded; anything else is refused with a reason."""
 
-from __future__ import annotations
-
 import itertools
 from contextlib import suppress
 
@@ -15,7 +13,7 @@ from confman_tui.systems import CONFMAN, SYSTEMS
 from tests.support.node_metrics import recorded, totals
 
 
-def test_recorded_metrics_of_real_nodes_are_parsed() -> None:
+def test_recorded_metrics_of_real_nodes_are_parsed():
     paused = totals("after_four_pauses_2")
     assert (paused.to_candidate, paused.to_leader, paused.to_follower) == (1, 1, 5)
     assert paused.pre_votes == 4, "both others were asked four times each"
@@ -26,7 +24,7 @@ def test_recorded_metrics_of_real_nodes_are_parsed() -> None:
     assert paused.appends.buckets[float("inf")] == 51
 
 
-def test_a_missing_series_is_zero() -> None:
+def test_a_missing_series_is_zero():
     follower = totals("follower_fresh")
     assert (follower.to_leader, follower.to_candidate, follower.deleted_bytes) == (0, 0, 0)
     assert follower.heartbeats.count == 0
@@ -57,13 +55,13 @@ SERIES = b"# TYPE x counter\n"
     ],
     ids=itertools.count(),
 )
-def test_answers_other_than_a_nodes_metrics_are_refused(body: bytes) -> None:
+def test_answers_other_than_a_nodes_metrics_are_refused(body):
     with pytest.raises(ExpositionError):
         parse(body, WANTED)
 
 
 @given(st.data())
-def test_a_damaged_answer_is_read_or_refused(data: st.DataObject) -> None:
+def test_a_damaged_answer_is_read_or_refused(data):
     body = recorded("follower_fresh")
     at = data.draw(st.integers(0, len(body)))
     damaged = body[:at] + data.draw(st.binary(max_size=8)) + body[at + data.draw(st.integers(0, 300)) :]
@@ -75,9 +73,7 @@ def test_a_damaged_answer_is_read_or_refused(data: st.DataObject) -> None:
     ("system", "heartbeats", "applies", "flushes", "others"),
     [("etcd", 24, 17_557, 6938, {"slow_applies": 501, "pending": 0}), ("consul", 1328, 12_035, 3357, {"to_leader": 3})],
 )
-def test_each_system_has_names_of_its_own(
-    system: str, heartbeats: int, applies: int, flushes: int, others: dict[str, int]
-) -> None:
+def test_each_system_has_names_of_its_own(system, heartbeats, applies, flushes, others):
     read = parse(recorded(f"{system}_leader"), SYSTEMS[system].metrics.series)
     assert (read.heartbeats.count, read.applies.count, read.flushes.count) == (heartbeats, applies, flushes)
     assert {name: getattr(read, name) for name in others} == others

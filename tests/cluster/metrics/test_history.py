@@ -1,7 +1,5 @@
 """What a node did between two scrapes, and in any stretch of time."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -14,7 +12,7 @@ from tests.support.node_metrics import histogram, totals
 durations = st.lists(st.floats(0.01, 9000), max_size=20)
 
 
-def test_the_difference_of_two_recordings_is_what_the_load_did() -> None:
+def test_the_difference_of_two_recordings_is_what_the_load_did():
     did = totals("loaded_1").since(totals("leader_fresh"), 100.0, 160.0)
     assert (did.since, did.until, did.restarts) == (100.0, 160.0, 0)
     assert (did.to_leader, did.to_candidate, did.to_follower) == (0, 0, 0)
@@ -25,7 +23,7 @@ def test_the_difference_of_two_recordings_is_what_the_load_did() -> None:
     assert did.deleted_bytes == 45056
 
 
-def test_after_a_restart_all_of_it_is_new() -> None:
+def test_after_a_restart_all_of_it_is_new():
     fresh = totals("leader_fresh")
     did = fresh.since(totals("loaded_1"), 0.0, 5.0)
     assert did.restarts == 1
@@ -33,7 +31,7 @@ def test_after_a_restart_all_of_it_is_new() -> None:
 
 
 @given(durations, durations)
-def test_the_slowest_lies_within_its_bounds(before: list[float], after: list[float]) -> None:
+def test_the_slowest_lies_within_its_bounds(before, after):
     did = histogram(*before, *after).since(histogram(*before))
     assert did.count == len(after)
     if after:
@@ -44,12 +42,12 @@ def test_the_slowest_lies_within_its_bounds(before: list[float], after: list[flo
         assert did == Durations()
 
 
-def span(since: float, until: float, *heartbeats_ms: float, deleted_bytes: int = 0) -> NodeScrape:
+def span(since, until, *heartbeats_ms, deleted_bytes=0):
     now = NodeTotals(heartbeats=histogram(*heartbeats_ms), deleted_bytes=deleted_bytes)
     return NodeScrape("a", until, activity=now.since(NodeTotals(), since, until))
 
 
-def test_it_knows_what_a_node_did_in_any_stretch_of_time() -> None:
+def test_it_knows_what_a_node_did_in_any_stretch_of_time():
     history = MetricsHistory()
     assert history.strain("a", 0, 100) is None, "nothing is known"
     history.add(NodeScrape("a", 10.0))
@@ -77,7 +75,7 @@ def test_it_knows_what_a_node_did_in_any_stretch_of_time() -> None:
     assert history.activity("b", 0, 100) is None
 
 
-def test_sums_add_up() -> None:
+def test_sums_add_up():
     one = NodeActivity(1, 2, to_leader=1, heartbeats=Durations(2, 10, 5, 7), restarts=1)
     other = NodeActivity(2, 5, to_follower=3, heartbeats=Durations(1, 2, 2, 2), deleted_bytes=9)
     both = NodeActivity(

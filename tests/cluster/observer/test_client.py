@@ -1,13 +1,10 @@
 """The process that polls and probes: it reports what is so, keeps its secrets, and ends with the program."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal
 import subprocess
 import sys
-from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 import msgspec
@@ -34,7 +31,6 @@ from confman_tui.cluster.writes.ledger import WriteBook
 from confman_tui.core.child_process.pipes import line_of
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError
-from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from tests.support.keys import ADMIN
 from tests.support.probe_turns import turns_of_the_probe
@@ -57,7 +53,7 @@ polls = st.builds(
 
 
 @given(polls)
-def test_a_poll_survives_its_way(poll: Poll) -> None:
+def test_a_poll_survives_its_way(poll):
     message = NodePolled(poll)
     assert msgspec.json.decode(line_of(message), type=ToProgram) == message
 
@@ -66,19 +62,19 @@ paces = st.builds(WatchPace, st.floats(0.01, 10), st.floats(0.01, 10), st.none()
 
 
 @given(st.lists(texts, min_size=1, max_size=9), texts, paces, st.floats(-1e9, 2e9))
-def test_options_survive_their_way(nodes: list[str], key: str, pace: WatchPace, offset: float) -> None:
+def test_options_survive_their_way(nodes, key, pace, offset):
     options = ObserverOptions(tuple(nodes), key, pace, "abcdef", offset, 7)
     line = line_of(options)
     assert line.count(b"\n") == 1
     assert msgspec.json.decode(line, type=ObserverOptions) == options
 
 
-def test_options_do_not_show_the_key() -> None:
+def test_options_do_not_show_the_key():
     options = ObserverOptions(("http://127.0.0.1:1",), "swordfish", WatchPace(), "abcdef", 0.0, 7)
     assert "swordfish" not in repr(options)
 
 
-def test_a_digest_of_64_bits_survives_its_way() -> None:
+def test_a_digest_of_64_bits_survives_its_way():
     ended = ProbeWriteEnded("n", "k", 2**64 - 1, 1.0, 2.0, "u", WriteOutcome.UNKNOWN)
     assert msgspec.json.decode(line_of(ended), type=ToProgram) == ended
 
@@ -86,12 +82,12 @@ def test_a_digest_of_64_bits_survives_its_way() -> None:
 @pytest.mark.parametrize(
     "line", [b'["sign","why"]', b'{"type":"BeAlert"}', b'{"type":"BookWrites","booking":1}', b'{"type":"Polling"}']
 )
-def test_unknown_messages_to_the_observer_are_refused(line: bytes) -> None:
+def test_unknown_messages_to_the_observer_are_refused(line):
     with pytest.raises(msgspec.DecodeError):
         msgspec.json.decode(line, type=ToObserver)
 
 
-async def test_a_change_goes_at_once_and_takes_along_what_waited() -> None:
+async def test_a_change_goes_at_once_and_takes_along_what_waited():
     sent: list[tuple[object, ...]] = []
     outbox = Outbox(lambda *messages: sent.append(messages))
     first, second, third = (ProbeWriteEnded("n", key, 1, 1.0, 2.0, "u", WriteOutcome.UNKNOWN) for key in "abc")
@@ -109,7 +105,7 @@ async def test_a_change_goes_at_once_and_takes_along_what_waited() -> None:
 class Watched:
     """An observer and what it reported."""
 
-    def __init__(self, nodes: tuple[str, ...], probe_s: float, command: list[str] | None = None) -> None:
+    def __init__(self, nodes, probe_s, command=None):
         self.polls: list[Poll] = []
         self.troubles: list[str] = []
         self.stamp = SharedWriteTimes()
@@ -125,7 +121,7 @@ class Watched:
 
 
 @asynccontextmanager
-async def watching(nodes: tuple[str, ...], probe_s: float = 0.03) -> AsyncIterator[Watched]:
+async def watching(nodes, probe_s=0.03):
     watched = Watched(nodes, probe_s)
     await watched.observer.start()
     try:
@@ -138,11 +134,11 @@ async def watching(nodes: tuple[str, ...], probe_s: float = 0.03) -> AsyncIterat
                 await client.delete_entry(nodes[0], PROBE_NAMESPACE, entry.key)
 
 
-def keys_of(book: WriteBook) -> list[str]:
+def keys_of(book):
     return [write.key for name in book.ledger.namespaces for write in book.ledger.writes(name)]
 
 
-async def test_it_polls_and_probes_and_the_writes_are_there(demo: DemoCluster) -> None:
+async def test_it_polls_and_probes_and_the_writes_are_there(demo):
     before = now()
     async with watching(demo.urls) as watched:
         await until(lambda: {poll.node for poll in watched.polls if poll.kind is PollKind.ANSWER} == set(demo.urls))
@@ -167,11 +163,11 @@ async def test_it_polls_and_probes_and_the_writes_are_there(demo: DemoCluster) -
         assert watched.book.stream.last_started == at_rest, "a stopped probe writes no more"
 
 
-async def test_a_write_of_an_earlier_run_that_is_reported_late_is_not_booked_in_the_next() -> None:
+async def test_a_write_of_an_earlier_run_that_is_reported_late_is_not_booked_in_the_next():
     """Between two runs its key was removed with all of that run, and it would seem lost."""
     watched = Watched(("http://127.0.0.1:9",), 0.1)
 
-    def ended(key: str, started: float) -> None:
+    def ended(key, started):
         outcome = WriteOutcome.ACKNOWLEDGED
         watched.observer._on_message(ProbeWriteEnded(PROBE_NAMESPACE, key, 1, started, started + 0.001, "n", outcome))
 
@@ -186,14 +182,14 @@ async def test_a_write_of_an_earlier_run_that_is_reported_late_is_not_booked_in_
     assert keys_of(watched.book) == ["key-second"]
 
 
-async def test_a_write_of_the_load_keeps_the_probe_quiet(demo: DemoCluster) -> None:
+async def test_a_write_of_the_load_keeps_the_probe_quiet(demo):
     async with watching(demo.urls, probe_s=0.3) as watched:
         watched.observer.start_probe()
         await until(lambda: watched.book.stream.last_ack is not None)
         started: list[float] = []
         pass_on = watched.book.stream.started
 
-        def on_started(at: float) -> None:
+        def on_started(at):
             started.append(at)
             pass_on(at)
 
@@ -207,7 +203,7 @@ async def test_a_write_of_the_load_keeps_the_probe_quiet(demo: DemoCluster) -> N
 
 
 @pytest.mark.heavy
-async def test_an_observer_that_is_killed_is_replaced_and_goes_on_with_other_keys(demo: DemoCluster) -> None:
+async def test_an_observer_that_is_killed_is_replaced_and_goes_on_with_other_keys(demo):
     async with watching(demo.urls) as watched:
         watched.observer.book(True)
         watched.observer.start_probe()
@@ -227,7 +223,7 @@ async def test_an_observer_that_is_killed_is_replaced_and_goes_on_with_other_key
         ]
 
 
-async def test_its_process_hides_the_key_and_ends_with_it(demo: DemoCluster, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_its_process_hides_the_key_and_ends_with_it(demo, monkeypatch):
     monkeypatch.setenv("CONFMAN_BENCH_API_KEY", ADMIN)
     async with watching(demo.urls) as watched:
         pid = watched.observer.pid
@@ -249,7 +245,7 @@ async def test_its_process_hides_the_key_and_ends_with_it(demo: DemoCluster, mon
         ),
     ],
 )
-async def test_one_that_does_not_begin_is_reported_in_a_sentence(command: list[str], words: str) -> None:
+async def test_one_that_does_not_begin_is_reported_in_a_sentence(command, words):
     watched = Watched(("http://127.0.0.1:1",), 0.1, command)
     with pytest.raises(ClusterError, match=words):
         await watched.observer.start()
@@ -275,7 +271,7 @@ asyncio.run(main())
 """
 
 
-def test_it_ends_when_the_program_is_killed() -> None:
+def test_it_ends_when_the_program_is_killed():
     with subprocess.Popen([sys.executable, "-c", PARENT], stdout=subprocess.PIPE, text=True) as program:
         assert program.stdout is not None
         child = psutil.Process(int(program.stdout.readline()))
@@ -284,7 +280,7 @@ def test_it_ends_when_the_program_is_killed() -> None:
     assert gone == [child]
 
 
-def test_times_are_seen_by_who_shares_them() -> None:
+def test_times_are_seen_by_who_shares_them():
     stamp = SharedWriteTimes()
     other = SharedWriteTimes(os.dup(stamp.descriptor))
     assert (other.started, other.acknowledged, other.acknowledged_start) == (0.0, 0.0, 0.0)

@@ -1,7 +1,5 @@
 """The probe against real servers: its rhythm, its turns, its bound, and its silence on a busy cluster."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest
@@ -18,11 +16,11 @@ from tests.support.three_servers import Trio
 from tests.support.waiting import until
 
 
-def client(trio: Trio) -> ConfmanClient:
+def client(trio):
     return ConfmanClient("confman_dev_abc123", concurrency=64, nodes=trio.urls)
 
 
-async def test_each_node_gets_its_turn_and_every_write_is_booked() -> None:
+async def test_each_node_gets_its_turn_and_every_write_is_booked():
     async with Trio() as trio, client(trio) as http:
         book = WriteBook()
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02)
@@ -43,7 +41,7 @@ async def test_each_node_gets_its_turn_and_every_write_is_booked() -> None:
         assert {write.node for write in writes} == {trio.urls[0]}
 
 
-async def test_outside_of_runs_it_overwrites_one_key_and_books_nothing() -> None:
+async def test_outside_of_runs_it_overwrites_one_key_and_books_nothing():
     async with Trio() as trio, client(trio) as http:
         book = WriteBook()
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02, booking=False)
@@ -55,8 +53,8 @@ async def test_outside_of_runs_it_overwrites_one_key_and_books_nothing() -> None
         assert book.stream.last_ack is not None
 
 
-def test_it_is_silent_while_others_write_and_wakes_when_they_stop() -> None:
-    async def others_write() -> None:
+def test_it_is_silent_while_others_write_and_wakes_when_they_stop():
+    async def others_write():
         now = asyncio.get_running_loop().time
         async with Trio() as trio, client(trio) as http:
             book = WriteBook()
@@ -76,7 +74,7 @@ def test_it_is_silent_while_others_write_and_wakes_when_they_stop() -> None:
     run_stepped(others_write())
 
 
-async def test_it_goes_on_while_earlier_ones_hang_but_not_beyond_its_bound() -> None:
+async def test_it_goes_on_while_earlier_ones_hang_but_not_beyond_its_bound():
     async with Trio(rule=lambda *_: "hang") as trio, client(trio) as http:
         book = WriteBook()
         probe = WriteProbe(
@@ -96,16 +94,16 @@ async def test_it_goes_on_while_earlier_ones_hang_but_not_beyond_its_bound() -> 
         assert book.ledger.outcomes() == (0, 0, probe.sent)
 
 
-def test_a_node_that_owes_an_answer_loses_its_turns() -> None:
+def test_a_node_that_owes_an_answer_loses_its_turns():
     run_stepped(one_owes_an_answer())
 
 
-async def one_owes_an_answer() -> None:
+async def one_owes_an_answer():
     class OneHangs:
-        def __init__(self) -> None:
+        def __init__(self):
             self.asked: list[str] = []
 
-        async def attempt_put(self, node: str, *_: object) -> WriteAttempt:
+        async def attempt_put(self, node, *_):
             self.asked.append(node)
             if node == "http://127.0.0.1:2":
                 await asyncio.sleep(0.5)
@@ -122,13 +120,13 @@ async def one_owes_an_answer() -> None:
     assert set(fake.asked[3:9]) == {nodes[0], nodes[2]}
 
 
-async def test_no_live_node_no_write_and_off_means_off() -> None:
+async def test_no_live_node_no_write_and_off_means_off():
     async with Trio() as trio, client(trio) as http:
         book = WriteBook()
         live: list[str] = []
         asked = 0
 
-        def nodes() -> list[str]:
+        def nodes():
             nonlocal asked
             asked += 1
             return live
@@ -146,9 +144,9 @@ async def test_no_live_node_no_write_and_off_means_off() -> None:
         assert off.sent == 0
 
 
-async def test_a_cancelled_stop_books_what_was_in_flight() -> None:
+async def test_a_cancelled_stop_books_what_was_in_flight():
     class NeverAnswers:
-        async def attempt_put(self, *_: object) -> object:
+        async def attempt_put(self, *_):
             return await asyncio.Event().wait()
 
     book = WriteBook()
@@ -160,7 +158,7 @@ async def test_a_cancelled_stop_books_what_was_in_flight() -> None:
 
 
 @pytest.mark.parametrize("nobody_leads", [True, False])
-async def test_refusals_and_lies_are_booked_as_what_they_say(nobody_leads: bool) -> None:
+async def test_refusals_and_lies_are_booked_as_what_they_say(nobody_leads):
     async with Trio(rule=lambda *_: "unknown") as trio, client(trio) as http:
         trio.leader = None if nobody_leads else 1
         book = WriteBook()
@@ -171,7 +169,7 @@ async def test_refusals_and_lies_are_booked_as_what_they_say(nobody_leads: bool)
         assert book.ledger.outcomes() == ((0, probe.sent, 0) if nobody_leads else (0, 0, probe.sent))
 
 
-async def test_a_node_that_was_just_seen_to_lead_is_written_to_at_once() -> None:
+async def test_a_node_that_was_just_seen_to_lead_is_written_to_at_once():
     async with Trio() as trio, client(trio) as http:
         book = WriteBook()
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=30.0)

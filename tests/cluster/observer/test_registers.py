@@ -1,7 +1,5 @@
 """Registers that the observer's process writes and reads."""
 
-from __future__ import annotations
-
 import asyncio
 
 from confman_tui.cluster.observer.messages import ObserverOptions, RegisterWritten
@@ -14,7 +12,7 @@ from tests.support.odd_servers import answering, http
 from tests.support.waiting import DEADLINE_S
 
 
-async def test_a_redirect_to_the_name_that_the_leader_calls_itself_is_followed() -> None:
+async def test_a_redirect_to_the_name_that_the_leader_calls_itself_is_followed():
     ended: asyncio.Queue[object] = asyncio.Queue()
     async with answering(http(200, "{}")) as leader:
         there = "Location: http://leader.internal:8080/api/v1/namespaces/n/config/k"

@@ -1,7 +1,5 @@
 """What the observer's process reports of the probe's writes, and which of them are a sign of trouble."""
 
-from __future__ import annotations
-
 import pytest
 
 from confman_tui.cluster.observer.reports import LATELY, Outbox, ReportedWrites
@@ -9,11 +7,11 @@ from confman_tui.cluster.observer.shared_times import SharedWriteTimes
 from confman_tui.cluster.write_outcome import WriteOutcome
 
 
-async def test_what_is_a_late_probe_write_depends_on_how_long_they_take() -> None:
+async def test_what_is_a_late_probe_write_depends_on_how_long_they_take():
     signs: list[str] = []
     writes = ReportedWrites(Outbox(lambda *_: None), SharedWriteTimes(), lambda: 0.0, signs.append)
 
-    def write(at: float, took_s: float, outcome: WriteOutcome = WriteOutcome.ACKNOWLEDGED) -> None:
+    def write(at, took_s, outcome=WriteOutcome.ACKNOWLEDGED):
         writes.started(at)
         writes.passed(at, at + took_s, outcome, "http://127.0.0.1:1")
 

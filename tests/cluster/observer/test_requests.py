@@ -1,10 +1,7 @@
 """What watching asks of the nodes in each phase, counted by the nodes: calm, idle, alert, beside reads and writes."""
 
-from __future__ import annotations
-
 import asyncio
 import time
-from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 
 import pytest
@@ -24,7 +21,7 @@ DEADLINE_S = 60.0
 class Watched:
     """A running watch and what it reported."""
 
-    def __init__(self, cluster: CountingCluster, pace: WatchPace) -> None:
+    def __init__(self, cluster, pace):
         self.cluster = cluster
         self.times = SharedWriteTimes()
         self.modes: list[tuple[bool, str]] = []
@@ -37,12 +34,12 @@ class Watched:
             on_mode=lambda alert, at, reason: self.modes.append((alert, reason)),
         )
 
-    async def until(self, condition: Callable[[], bool]) -> None:
+    async def until(self, condition):
         async with asyncio.timeout(DEADLINE_S):
             while not condition():  # noqa: ASYNC110 - what is waited for happens in another process
                 await asyncio.sleep(0.005)
 
-    async def stretch(self, polls: int, *, alert: bool) -> tuple[list[list[float]], list[float]]:
+    async def stretch(self, polls, *, alert):
         """A stretch of the mode asked for in which each node was polled that often: the times of each node's polls and
         of all writes, as the nodes saw them. On a busy machine a late answer may end a calm stretch: then the next."""
         async with asyncio.timeout(DEADLINE_S):
@@ -59,7 +56,7 @@ class Watched:
                 if len(self.modes) == modes:
                     return times, sorted(writes)
 
-    async def _polled(self, more: int) -> None:
+    async def _polled(self, more):
         counts = [len(node.polls) + more for node in self.cluster.nodes]
         await self.until(
             lambda: all(len(node.polls) >= count for node, count in zip(self.cluster.nodes, counts, strict=True))
@@ -67,7 +64,7 @@ class Watched:
 
 
 @asynccontextmanager
-async def watching(pace: WatchPace | None = None) -> AsyncIterator[Watched]:
+async def watching(pace=None):
     async with CountingCluster() as cluster:
         watched = Watched(cluster, pace or WatchPace())
         await watched.observer.start()
@@ -78,13 +75,13 @@ async def watching(pace: WatchPace | None = None) -> AsyncIterator[Watched]:
             await watched.observer.stop()
 
 
-def mean_gap(times: list[float]) -> float:
+def mean_gap(times):
     """Seconds between two requests in the mean; a lower bound of it holds on a busy machine too."""
     return (times[-1] - times[0]) / (len(times) - 1)
 
 
 @pytest.mark.heavy
-async def test_calm_beside_reads_it_polls_each_node_four_times_a_second_and_writes_nothing() -> None:
+async def test_calm_beside_reads_it_polls_each_node_four_times_a_second_and_writes_nothing():
     async with watching() as watched:
         watched.observer.book(True)
         await watched.stretch(2, alert=False)
@@ -97,7 +94,7 @@ async def test_calm_beside_reads_it_polls_each_node_four_times_a_second_and_writ
             assert [node.connections for node in watched.cluster.nodes] == before, "one kept connection each"
 
 
-async def test_calm_and_idle_it_writes_once_a_second() -> None:
+async def test_calm_and_idle_it_writes_once_a_second():
     async with watching() as watched:
         _, writes = await watched.stretch(13, alert=False)
         assert len(writes) >= 3
@@ -105,7 +102,7 @@ async def test_calm_and_idle_it_writes_once_a_second() -> None:
 
 
 @pytest.mark.slow
-async def test_alert_it_polls_and_writes_twenty_times_a_second_until_writes_are_acknowledged() -> None:
+async def test_alert_it_polls_and_writes_twenty_times_a_second_until_writes_are_acknowledged():
     async with watching() as watched:
         watched.observer.book(True)
         await watched.stretch(2, alert=False)
@@ -126,14 +123,14 @@ async def test_alert_it_polls_and_writes_twenty_times_a_second_until_writes_are_
         assert (await watched.stretch(3, alert=False))[1] == []
 
 
-async def test_alert_beside_writes_that_are_acknowledged_it_writes_nothing() -> None:
+async def test_alert_beside_writes_that_are_acknowledged_it_writes_nothing():
     async with watching() as watched:
         watched.observer.book(True)
         await watched.stretch(2, alert=False)
 
         starts: list[float] = []
 
-        async def load() -> None:
+        async def load():
             while True:
                 starts.append(now())
                 watched.times.set_started(starts[-1])
@@ -149,13 +146,13 @@ async def test_alert_beside_writes_that_are_acknowledged_it_writes_nothing() -> 
         assert len(writes) <= 1 + turns_of_the_probe(starts, 0.05), "at most the one that was on its way"
 
 
-async def test_alert_beside_writes_that_all_fail_it_writes_itself() -> None:
+async def test_alert_beside_writes_that_all_fail_it_writes_itself():
     """Users that try a dead leader again and again do not show when another one serves."""
     async with watching() as watched:
         watched.observer.book(True)
         await watched.stretch(2, alert=False)
 
-        async def load() -> None:
+        async def load():
             while True:
                 watched.times.set_started(now())
                 await asyncio.sleep(0.002)
@@ -179,7 +176,7 @@ async def test_alert_beside_writes_that_all_fail_it_writes_itself() -> None:
         (lambda cluster: setattr(cluster.nodes[0], "leads", False), "follower"),
     ],
 )
-async def test_the_first_sign_in_a_poll_is_enough(change: Callable[[CountingCluster], None], words: str) -> None:
+async def test_the_first_sign_in_a_poll_is_enough(change, words):
     async with watching() as watched:
         watched.observer.book(True)
         await watched.stretch(2, alert=False)
@@ -189,7 +186,7 @@ async def test_the_first_sign_in_a_poll_is_enough(change: Callable[[CountingClus
 
 
 @pytest.mark.heavy
-async def test_switched_off_it_never_writes_and_an_explicit_interval_always_holds() -> None:
+async def test_switched_off_it_never_writes_and_an_explicit_interval_always_holds():
     async with watching(WatchPace(probe_s=0.0)) as watched:
         watched.observer.sign("trouble")
         await watched.stretch(12, alert=True)

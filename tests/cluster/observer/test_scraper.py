@@ -1,9 +1,6 @@
 """When nodes are asked for their metrics, and what becomes of any answer."""
 
-from __future__ import annotations
-
 import asyncio
-from collections.abc import Callable
 from itertools import pairwise
 
 import pytest
@@ -19,7 +16,7 @@ from tests.support.stepped_loop import run_stepped
 METRICS = http(200, recorded("loaded_1"), "Content-Type: text/plain")
 
 
-async def polling(url: str, seconds: float, poll_s: float, *, alert: bool = False, nodes: int = 1) -> list[NodeScrape]:
+async def polling(url, seconds, poll_s, *, alert=False, nodes=1):
     """What a scraper reports while polls are answered, for this many nodes at one address."""
     loop = asyncio.get_running_loop()
     reports: list[NodeScrape] = []
@@ -34,8 +31,8 @@ async def polling(url: str, seconds: float, poll_s: float, *, alert: bool = Fals
 
 
 @pytest.mark.parametrize(("alert", "every", "poll_s"), [(False, CALM_S, 0.5), (True, ALERT_S, 0.1)])
-def test_each_node_is_asked_on_time_between_its_polls_and_alone(alert: bool, every: float, poll_s: float) -> None:
-    async def main() -> tuple[list[NodeScrape], list[bytes], float]:
+def test_each_node_is_asked_on_time_between_its_polls_and_alone(alert, every, poll_s):
+    async def main():
         began = asyncio.get_running_loop().time()
         async with answering(METRICS) as server:
             return await polling(server.url, 4 * every, poll_s, alert=alert, nodes=3), server.requests, began
@@ -70,10 +67,8 @@ def test_each_node_is_asked_on_time_between_its_polls_and_alone(alert: bool, eve
     ],
     ids=["missing", "redirect", "other text", "compressed", "too large", "silent"],
 )
-def test_a_node_without_metrics_has_a_reason_and_is_rarely_asked(
-    answer: bytes | Callable[[bytes], bytes | None], words: str, again: float
-) -> None:
-    async def main() -> tuple[list[NodeScrape], int]:
+def test_a_node_without_metrics_has_a_reason_and_is_rarely_asked(answer, words, again):
+    async def main():
         async with answering(answer) as server:
             return await polling(server.url, again * 1.5, again / 5), len(server.requests)
 
@@ -82,6 +77,6 @@ def test_a_node_without_metrics_has_a_reason_and_is_rarely_asked(
     assert len(reports) == requests == 2, "no redirect was followed"
 
 
-def test_a_node_that_is_gone_meanwhile_is_reported() -> None:
+def test_a_node_that_is_gone_meanwhile_is_reported():
     reports = run_stepped(polling(f"http://127.0.0.1:{free_port()}", 1.0, 0.25))
     assert [report.detail for report in reports] == ["connection refused"]

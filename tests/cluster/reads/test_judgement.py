@@ -1,8 +1,5 @@
 """What the reads of registers prove."""
 
-from __future__ import annotations
-
-from collections.abc import Sequence
 from math import inf
 
 import pytest
@@ -10,7 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.elections import Fault, FaultKind
-from confman_tui.cluster.reads.judgement import Circumstances, Promise, ReadsVerdict, judge
+from confman_tui.cluster.reads.judgement import Circumstances, Promise, judge
 from confman_tui.cluster.reads.linearizability import Interval, linearizable
 from confman_tui.cluster.reads.register import (
     WRITER,
@@ -29,24 +26,22 @@ KEY = "register-0"
 OK, REFUSED, UNKNOWN = WriteOutcome.ACKNOWLEDGED, WriteOutcome.REFUSED, WriteOutcome.UNKNOWN
 
 
-def write(value: int, start: float, end: float, outcome: WriteOutcome = OK) -> RegisterWrite:
+def write(value, start, end, outcome=OK):
     return RegisterWrite(KEY, value, start, end, A, outcome)
 
 
-def read(
-    value: int, start: float, node: str = B, *, client: str = "", outcome: ReadOutcome = ReadOutcome.OK
-) -> RegisterRead:
+def read(value, start, node=B, *, client="", outcome=ReadOutcome.OK):
     return RegisterRead(KEY, client or node, node, start, start + 0.01, outcome, value)
 
 
-def judged(writes: Sequence[RegisterWrite], reads: Sequence[RegisterRead]) -> ReadsVerdict:
+def judged(writes, reads):
     return judge(writes, reads, least_reads=1)
 
 
 WRITES = [write(1, 1.0, 1.1), write(2, 2.0, 2.1), write(3, 3.0, 3.1)]
 
 
-def test_reads_of_the_newest_value_are_explained() -> None:
+def test_reads_of_the_newest_value_are_explained():
     verdict = judged(WRITES, [read(0, 0.5), read(1, 1.5), read(2, 2.5), read(3, 3.5, C)])
     assert verdict.linearizable is True
     assert not verdict.unexplained
@@ -54,11 +49,11 @@ def test_reads_of_the_newest_value_are_explained() -> None:
 
 
 @pytest.mark.parametrize("value", [1, 2])
-def test_a_read_beside_a_write_may_give_either_value(value: int) -> None:
+def test_a_read_beside_a_write_may_give_either_value(value):
     assert judged(WRITES, [read(value, 2.05)]).linearizable is True
 
 
-def test_a_stale_read_is_found_with_its_age_and_node() -> None:
+def test_a_stale_read_is_found_with_its_age_and_node():
     fault = Fault(FaultKind.PAUSE, A, 2.3)
     verdict = judge(
         WRITES, [read(2, 2.4, C), read(1, 2.4)], lambda read: Circumstances(fault, read.node != B), least_reads=1
@@ -77,19 +72,19 @@ def test_a_stale_read_is_found_with_its_age_and_node() -> None:
     )
 
 
-def test_a_value_older_by_two_writes_has_been_overwritten_by_the_first_of_them() -> None:
+def test_a_value_older_by_two_writes_has_been_overwritten_by_the_first_of_them():
     (stale,) = judged(WRITES, [read(1, 4.0)]).broken
     assert stale.age_s == pytest.approx(1.95)
     assert stale.newest == 3
 
 
-def test_a_writer_that_reads_an_older_value_than_its_own_is_counted_separately() -> None:
+def test_a_writer_that_reads_an_older_value_than_its_own_is_counted_separately():
     verdict = judged(WRITES, [read(2, 2.2, client=WRITER), read(1, 2.3, C, client=WRITER)])
     assert verdict.read_your_writes_broken == verdict.monotonic_broken == verdict.stale == 1
     assert verdict.broken[0].broke == (Promise.FRESH, Promise.READ_YOUR_WRITES, Promise.MONOTONIC)
 
 
-def test_reads_that_go_back_in_time_beside_a_write_break_no_promise_but_monotony() -> None:
+def test_reads_that_go_back_in_time_beside_a_write_break_no_promise_but_monotony():
     """While the second write has no answer yet, a client reads its value and then the one before."""
     verdict = judged([write(1, 1.0, 1.1), write(2, 2.0, 3.0)], [read(2, 2.2), read(1, 2.4)])
     assert verdict.linearizable is False
@@ -97,14 +92,14 @@ def test_reads_that_go_back_in_time_beside_a_write_break_no_promise_but_monotony
 
 
 @pytest.mark.parametrize("then", [[2], [1], [2, 2], [1, 1], [1, 2]])
-def test_a_write_of_unknown_outcome_may_happen_late_or_never(then: list[int]) -> None:
+def test_a_write_of_unknown_outcome_may_happen_late_or_never(then):
     reads = [read(value, 3.0 + number) for number, value in enumerate(then)]
     verdict = judged([write(1, 1.0, 1.1), write(2, 2.0, 2.1, UNKNOWN)], reads)
     assert verdict.linearizable is True
     assert verdict.broken == ()
 
 
-def test_a_write_of_unknown_outcome_that_happens_after_a_later_one_makes_nothing_stale() -> None:
+def test_a_write_of_unknown_outcome_that_happens_after_a_later_one_makes_nothing_stale():
     verdict = judged([write(1, 1.0, 2.0, UNKNOWN), write(2, 2.5, 2.6)], [read(2, 2.7), read(1, 3.0), read(1, 3.5)])
     assert verdict.linearizable is True
     assert verdict.broken == ()
@@ -119,43 +114,43 @@ def test_a_write_of_unknown_outcome_that_happens_after_a_later_one_makes_nothing
     ],
     ids=["never written", "before it was written", "no value of a register"],
 )
-def test_a_value_that_was_never_written_is_wrong(wrong: RegisterRead) -> None:
+def test_a_value_that_was_never_written_is_wrong(wrong):
     verdict = judged(WRITES, [read(1, 1.5), wrong])
     assert verdict.unexplained
     assert verdict.wrong == 1
     assert verdict.broken[0].broke == (Promise.WRITTEN,)
 
 
-def test_a_refused_value_that_is_read_is_wrong() -> None:
+def test_a_refused_value_that_is_read_is_wrong():
     verdict = judged([write(1, 1.0, 1.1), write(2, 2.0, 2.1, REFUSED)], [read(2, 3.0)])
     assert verdict.wrong == 1
     assert verdict.linearizable is False
 
 
-def test_refused_reads_prove_nothing() -> None:
+def test_refused_reads_prove_nothing():
     verdict = judged(WRITES, [read(3, 3.5), read(0, 3.6, outcome=ReadOutcome.REFUSED)])
     assert (verdict.reads, verdict.refused, verdict.linearizable) == (1, 1, True)
 
 
-def test_too_few_reads_are_no_verdict() -> None:
+def test_too_few_reads_are_no_verdict():
     verdict = judge(WRITES, [read(3, 3.5)])
     assert verdict.linearizable is None
     assert not verdict.judged
     assert verdict.note == "1 of 1 registers had fewer than 20 reads: too few to judge"
 
 
-def test_nothing_read_is_no_verdict() -> None:
+def test_nothing_read_is_no_verdict():
     verdict = judge([], [])
     assert not verdict.judged
     assert verdict.note == "no register was read"
 
 
-def test_a_stale_read_counts_even_where_reads_are_too_few_to_judge() -> None:
+def test_a_stale_read_counts_even_where_reads_are_too_few_to_judge():
     verdict = judge(WRITES, [read(1, 4.0)])
     assert (verdict.judged, verdict.stale) == (False, 1)
 
 
-def test_registers_are_judged_apart() -> None:
+def test_registers_are_judged_apart():
     other = [RegisterWrite("register-1", 1, 5.0, 5.1, A, OK)]
     reads = [read(3, 3.5), RegisterRead("register-1", B, B, 6.0, 6.1, ReadOutcome.OK, 0)]
     verdict = judged([*WRITES, *other], reads)
@@ -163,7 +158,7 @@ def test_registers_are_judged_apart() -> None:
 
 
 @st.composite
-def histories(draw: st.DrawFn) -> tuple[list[RegisterWrite], list[RegisterRead]]:
+def histories(draw):
     """One writer, one write after another; reads at any time, of any value."""
     writes, at = [], 0.0
     for value in range(1, draw(st.integers(1, 6)) + 1):
@@ -185,8 +180,8 @@ def histories(draw: st.DrawFn) -> tuple[list[RegisterWrite], list[RegisterRead]]
 @settings(max_examples=200, deadline=None)
 @given(histories())
 def test_reads_of_writes_with_unknown_outcome_change_no_verdict(
-    history: tuple[list[RegisterWrite], list[RegisterRead]],
-) -> None:
+    history,
+):
     """By the definition such a write may happen at any time or never."""
     writes, reads = history
     by_definition: list[Interval[Operation]] = [Interval(read, read.start, read.end) for read in reads]
@@ -198,7 +193,7 @@ def test_reads_of_writes_with_unknown_outcome_change_no_verdict(
     assert linearizable(history_of(writes, reads), 0, apply) is fits_in_some_order(by_definition, 0, apply)
 
 
-def test_many_writes_of_unknown_outcome_are_no_more_work() -> None:
+def test_many_writes_of_unknown_outcome_are_no_more_work():
     """In a run with many faults there are some beside each of hundreds of reads."""
     writes = [write(value, value, value + 0.1, UNKNOWN if value % 3 else OK) for value in range(1, 1000)]
     reads = [read(value - value % 3, value + 0.5) for value in range(3, 1000)]
@@ -211,8 +206,8 @@ def test_many_writes_of_unknown_outcome_are_no_more_work() -> None:
 @settings(max_examples=500, deadline=None)
 @given(histories())
 def test_a_read_that_broke_a_promise_is_one_that_no_order_explains(
-    history: tuple[list[RegisterWrite], list[RegisterRead]],
-) -> None:
+    history,
+):
     """What is called stale, wrong or going back is so for certain: the search agrees, which knows none of the rules."""
     verdict = judged(*history)
     if verdict.broken:

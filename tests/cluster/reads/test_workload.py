@@ -1,10 +1,7 @@
 """Registers that are written and read beside a run, by the process that polls."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from random import Random
@@ -31,7 +28,6 @@ from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.cluster.write_outcome import WriteOutcome
 from confman_tui.cluster.writes.ledger import WriteBook
 from confman_tui.core.clock import now
-from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 from tests.support.demo_client import wait_agreed
 from tests.support.every_order import TooManyOrders, fits_in_some_order
@@ -53,14 +49,14 @@ from tests.support.waiting import until
         ("", None),
     ],
 )
-def test_only_what_the_run_wrote_is_a_value(text: str, value: int | None) -> None:
+def test_only_what_the_run_wrote_is_a_value(text, value):
     assert value_in("abc", text) == value
 
 
 KEPT = WriteOutcome.ACKNOWLEDGED
 
 
-def with_an_older_value(reads: list[RegisterRead], chance: Random) -> list[RegisterRead]:
+def with_an_older_value(reads, chance):
     """The reads, of which one gave something smaller."""
     place = chance.choice([place for place, read in enumerate(reads) if read.value > 0])
     return [*reads[:place], replace(reads[place], value=chance.randrange(reads[place].value)), *reads[place + 1 :]]
@@ -69,7 +65,7 @@ def with_an_older_value(reads: list[RegisterRead], chance: Random) -> list[Regis
 class Registers:
     """An observer that writes and reads registers, and what it reported."""
 
-    def __init__(self, nodes: tuple[str, ...]) -> None:
+    def __init__(self, nodes):
         self.writes: list[RegisterWrite] = []
         self.reads: list[RegisterRead] = []
         times = SharedWriteTimes()
@@ -87,18 +83,18 @@ class Registers:
             on_register=self._take,
         )
 
-    def _take(self, operation: RegisterWrite | RegisterRead) -> None:
+    def _take(self, operation):
         if isinstance(operation, RegisterWrite):
             self.writes.append(operation)
         else:
             self.reads.append(operation)
 
-    def reads_by(self, client: str) -> list[RegisterRead]:
+    def reads_by(self, client):
         return [read for read in self.reads if read.client == client and read.outcome is ReadOutcome.OK]
 
 
 @asynccontextmanager
-async def registers(nodes: tuple[str, ...], run_id: str) -> AsyncIterator[Registers]:
+async def registers(nodes, run_id):
     watched = Registers(nodes)
     await watched.observer.start()
     try:
@@ -108,7 +104,7 @@ async def registers(nodes: tuple[str, ...], run_id: str) -> AsyncIterator[Regist
         await watched.observer.stop()
 
 
-async def test_every_node_is_read_and_all_of_it_is_explained(demo: DemoCluster) -> None:
+async def test_every_node_is_read_and_all_of_it_is_explained(demo):
     began = now()
     async with registers(demo.urls, "a1") as watched:
         await until(lambda: all(len(watched.reads_by(client)) >= 15 for client in (WRITER, *demo.urls)))
@@ -132,7 +128,7 @@ async def test_every_node_is_read_and_all_of_it_is_explained(demo: DemoCluster) 
 
 
 @pytest.mark.heavy
-async def test_each_read_that_is_stale_by_200_ms_is_found_with_its_node() -> None:
+async def test_each_read_that_is_stale_by_200_ms_is_found_with_its_node():
     async with Lagging(behind_s=0.2) as cluster, registers(cluster.urls, "b2") as watched:
         await until(lambda: all(len(watched.reads_by(client)) >= 20 for client in cluster.urls))
         assert judge(watched.writes, watched.reads).linearizable is True
@@ -152,7 +148,7 @@ async def test_each_read_that_is_stale_by_200_ms_is_found_with_its_node() -> Non
         assert verdict.oldest_s + verdict.oldest_uncertainty_s > 0.2
 
 
-async def pause_the_leader(cluster: DemoCluster, watched: Registers, run_id: str) -> None:
+async def pause_the_leader(cluster, watched, run_id):
     """Registers of their own are written and read from before a pause until the node that led is read again."""
     leader = await asyncio.to_thread(wait_agreed, cluster)
     watched.writes.clear()
@@ -171,7 +167,7 @@ async def pause_the_leader(cluster: DemoCluster, watched: Registers, run_id: str
 
 
 @pytest.mark.slow
-async def test_over_thirty_pauses_of_leaders_each_verdict_is_that_of_trying_every_order(mortal: DemoCluster) -> None:
+async def test_over_thirty_pauses_of_leaders_each_verdict_is_that_of_trying_every_order(mortal):
     """Of what was read, and of the same with one older value in it."""
     verdicts: list[bool] = []
     async with registers(mortal.urls, "c0") as watched:

@@ -25,7 +25,7 @@ class Write:
     node: str = ""
 
 
-def usual_gap(acks: list[tuple[float, float]], starts: list[float]) -> float:
+def usual_gap(acks, starts):
     """The median of the gaps that ended within 10 s before the last of these acknowledgements (each with the start of
     its write), at least 9, at most 255; of one of 20 ms or more the part before the first attempt is left out, unless
     its write was in flight all the while."""
@@ -42,7 +42,7 @@ def usual_gap(acks: list[tuple[float, float]], starts: list[float]) -> float:
     return median(gap for _, gap in kept[-255:])
 
 
-def brute_force(writes: list[Write]) -> list[WriteWindow]:
+def brute_force(writes):
     """All windows, from the definition in WriteStream's docstring."""
     starts = sorted({write.start for write in writes})
     every_start = sorted(write.start for write in writes)
@@ -99,7 +99,7 @@ def brute_force(writes: list[Write]) -> list[WriteWindow]:
     return windows
 
 
-def replay(writes: list[Write], step: float = 0.2) -> tuple[WriteStream, list[WriteWindow], dict[float, int]]:
+def replay(writes, step=0.2):
     """Reports the writes to the stream in the order of time and drains it every ``step`` seconds."""
     stream = WriteStream()
     events = [(write.start, 0, write) for write in writes]
@@ -109,7 +109,7 @@ def replay(writes: list[Write], step: float = 0.2) -> tuple[WriteStream, list[Wr
     slots: dict[float, int] = {}
     clock = events[0][0] if events else EPOCH
 
-    def drain() -> None:
+    def drain():
         drained = stream.drain(clock)
         closed.extend(drained.closed)
         for slot, count in drained.counts:
@@ -135,7 +135,7 @@ nodes = st.sampled_from(["", "a", "b"])
 
 
 @st.composite
-def histories(draw: st.DrawFn) -> list[Write]:
+def histories(draw):
     """Stretches of load, outage and quiet, with stamps on a grid of 10 ms (so that ties happen)."""
     now, writes = 0, []
     for _ in range(draw(st.integers(1, 5))):
@@ -159,7 +159,7 @@ def histories(draw: st.DrawFn) -> list[Write]:
 @pytest.mark.heavy
 @settings(max_examples=200, deadline=None)
 @given(histories())
-def test_windows_are_those_of_the_definition(writes: list[Write]) -> None:
+def test_windows_are_those_of_the_definition(writes):
     if not writes:
         return
     stream, closed, slots = replay(writes)
@@ -179,7 +179,7 @@ def test_windows_are_those_of_the_definition(writes: list[Write]) -> None:
 @pytest.mark.heavy
 @settings(max_examples=60, deadline=None)
 @given(histories(), st.randoms())
-def test_the_order_of_reports_within_the_settling_time_does_not_matter(writes: list[Write], random: object) -> None:
+def test_the_order_of_reports_within_the_settling_time_does_not_matter(writes, random):
     if not writes:
         return
     straight = replay(writes)[0].windows
@@ -199,7 +199,7 @@ def test_the_order_of_reports_within_the_settling_time_does_not_matter(writes: l
     ]
 
 
-def seen_by(writes: list[Write]) -> tuple[object, ...]:
+def seen_by(writes):
     stream, closed, slots = replay(writes)
     end = max(write.ack or write.start for write in writes)
     return (
@@ -216,13 +216,13 @@ def seen_by(writes: list[Write]) -> tuple[object, ...]:
 @pytest.mark.heavy
 @settings(max_examples=60, deadline=None)
 @given(histories(), histories())
-def test_many_at_once_are_judged_as_one_by_one(first: list[Write], second: list[Write]) -> None:
+def test_many_at_once_are_judged_as_one_by_one(first, second):
     dense = [Write(EPOCH + 100 + n * 0.0021, EPOCH + 100 + n * 0.0021 + n % 7 * 0.001) for n in range(400)]
     writes = [*first, *dense, *(Write(w.start + 101, w.ack + 101 if w.ack else None, w.node) for w in second)]
     looked: list[int] = []
     take = WriteStream._take_without_gaps
 
-    def counted(self: WriteStream, acks: list[tuple[float, float, float, str]], starts: list[float]) -> None:
+    def counted(self, acks, starts):
         looked.append(len(acks))
         take(self, acks, starts)
 
@@ -234,16 +234,16 @@ def test_many_at_once_are_judged_as_one_by_one(first: list[Write], second: list[
         assert seen_by(writes) == at_once
 
 
-def steady(start: float, end: float, every: float, wait: float = 0.005) -> list[Write]:
+def steady(start, end, every, wait=0.005):
     count = round((end - start) / every)
     return [Write(start + n * every, start + n * every + wait) for n in range(count)]
 
 
-def failing(start: float, end: float, every: float) -> list[Write]:
+def failing(start, end, every):
     return [Write(write.start, None) for write in steady(start, end, every)]
 
 
-def test_an_outage_between_steady_writes_is_one_window() -> None:
+def test_an_outage_between_steady_writes_is_one_window():
     writes = [*steady(EPOCH, EPOCH + 10, 0.1), *failing(EPOCH + 10, EPOCH + 12.5, 0.1)]
     writes += steady(EPOCH + 12.5, EPOCH + 20, 0.1)
     _, closed, slots = replay(writes)
@@ -257,7 +257,7 @@ def test_an_outage_between_steady_writes_is_one_window() -> None:
     assert all(count == 1 for count in slots.values())
 
 
-def test_a_write_that_succeeds_long_after_the_window_counts_as_its_longest_wait() -> None:
+def test_a_write_that_succeeds_long_after_the_window_counts_as_its_longest_wait():
     writes = [*steady(EPOCH, EPOCH + 2, 0.05), Write(EPOCH + 2.0, EPOCH + 5.2), *failing(EPOCH + 2.05, EPOCH + 4, 0.05)]
     writes += steady(EPOCH + 4, EPOCH + 6, 0.05)
     stream, closed, _ = replay(writes)
@@ -265,7 +265,7 @@ def test_a_write_that_succeeds_long_after_the_window_counts_as_its_longest_wait(
     assert stream.windows[0].longest_wait_s == pytest.approx(3.2)
 
 
-def test_the_client_waits_since_the_write_was_due_but_windows_are_judged_by_what_was_sent() -> None:
+def test_the_client_waits_since_the_write_was_due_but_windows_are_judged_by_what_was_sent():
     # an open loop: a write that was due early in the outage is sent at its end, as one of a backlog
     stream = WriteStream()
     attempts = [EPOCH + n * 0.05 for n in range(40)]
@@ -304,13 +304,13 @@ class Outage:
     """From the last acknowledgement of a client that writes every 10 ms at each node to its next one."""
 
 
-def an_outage(chance: Random) -> Outage:
+def an_outage(chance):
     """``a`` leads until 10 s, ``b`` some time later; the users go on trying ``a`` until they know of ``b``."""
     lost, seconds = EPOCH + 10.0, chance.uniform(0.5, 4.0)
     wait = chance.uniform(0.001, 0.03)
     found = lost + seconds
 
-    def served(at: float, node: str) -> bool:
+    def served(at, node):
         done = at + wait
         return (node == "a" and done < lost) or (node == "b" and at >= found)
 
@@ -343,7 +343,7 @@ def an_outage(chance: Random) -> Outage:
 @pytest.mark.heavy
 @settings(max_examples=100, deadline=None)
 @given(st.integers(0, 2**32))
-def test_another_clients_measurement_lies_within_the_interval(seed: int) -> None:
+def test_another_clients_measurement_lies_within_the_interval(seed):
     outage = an_outage(Random(seed))
     stream = WriteStream()
     for started, ack, node in outage.writes:
@@ -363,8 +363,8 @@ def test_another_clients_measurement_lies_within_the_interval(seed: int) -> None
     assert window.uncertainty_s <= (0.03 + 0.052 + 4 * outage.wait + 0.02) / 2 + 1e-6
 
 
-def test_attempts_at_a_dead_node_prove_nothing_about_the_next_leader() -> None:
-    def window(denied: float | None) -> WriteWindow:
+def test_attempts_at_a_dead_node_prove_nothing_about_the_next_leader():
+    def window(denied):
         stream = WriteStream()
         for write in [*steady(EPOCH, EPOCH + 10, 0.02), *failing(EPOCH + 10, EPOCH + 12, 0.02)]:
             stream.started(write.start)
@@ -386,7 +386,7 @@ def test_attempts_at_a_dead_node_prove_nothing_about_the_next_leader() -> None:
     assert unknown.seconds - unknown.uncertainty_s == pytest.approx(0.0, abs=1e-6)
 
 
-def test_a_write_that_was_kept_waiting_shows_when_its_node_took_writes_again() -> None:
+def test_a_write_that_was_kept_waiting_shows_when_its_node_took_writes_again():
     stream = WriteStream()
     for write in steady(EPOCH, EPOCH + 10, 0.02):
         stream.started(write.start)
@@ -401,8 +401,8 @@ def test_a_write_that_was_kept_waiting_shows_when_its_node_took_writes_again() -
     assert window.seconds + window.uncertainty_s == pytest.approx(11.0 - 9.985 + 0.02, abs=1e-3)
 
 
-def test_without_earlier_writes_it_starts_at_the_last_poll_of_a_healthy_leader() -> None:
-    def window(goes_on: bool) -> WriteWindow:
+def test_without_earlier_writes_it_starts_at_the_last_poll_of_a_healthy_leader():
+    def window(goes_on):
         stream = WriteStream()
         for write in steady(EPOCH, EPOCH + 1, 0.02):
             stream.started(write.start)
@@ -430,7 +430,7 @@ def test_without_earlier_writes_it_starts_at_the_last_poll_of_a_healthy_leader()
     assert cut_off.start == pytest.approx(EPOCH + 20.3)
 
 
-def test_nothing_acknowledged_yet_is_an_open_window_from_the_first_attempt() -> None:
+def test_nothing_acknowledged_yet_is_an_open_window_from_the_first_attempt():
     stream = WriteStream()
     for n in range(10):
         stream.started(EPOCH + n * 0.1)
@@ -444,7 +444,7 @@ def test_nothing_acknowledged_yet_is_an_open_window_from_the_first_attempt() -> 
     assert (window.start, window.end) == (EPOCH, EPOCH + 1.05)
 
 
-def test_a_slow_rhythm_is_not_an_outage_once_it_is_usual() -> None:
+def test_a_slow_rhythm_is_not_an_outage_once_it_is_usual():
     _, closed, _ = replay([*steady(EPOCH, EPOCH + 60, 1.0), *steady(EPOCH + 62.5, EPOCH + 80, 1.0)])
     assert closed == []
     _, closed, _ = replay(
@@ -453,7 +453,7 @@ def test_a_slow_rhythm_is_not_an_outage_once_it_is_usual() -> None:
     assert len(closed) == 1
 
 
-def test_an_outage_of_an_idle_cluster_counts_though_it_is_probed_once_a_second() -> None:
+def test_an_outage_of_an_idle_cluster_counts_though_it_is_probed_once_a_second():
     idle = [Write(EPOCH + second, EPOCH + second + 0.005) for second in range(20)]
     alert = failing(EPOCH + 19.6, EPOCH + 21.4, 0.05)
     _, [window], _ = replay([*idle, *alert, *steady(EPOCH + 21.4, EPOCH + 24, 0.05)])
@@ -462,7 +462,7 @@ def test_an_outage_of_an_idle_cluster_counts_though_it_is_probed_once_a_second()
     assert 1.7 < window.seconds < 1.9
 
 
-def test_a_long_outage_does_not_make_the_next_one_usual() -> None:
+def test_a_long_outage_does_not_make_the_next_one_usual():
     writes = [
         *steady(EPOCH, EPOCH + 5, 0.1),
         *failing(EPOCH + 5, EPOCH + 17, 0.1),
@@ -474,13 +474,13 @@ def test_a_long_outage_does_not_make_the_next_one_usual() -> None:
 
 
 @pytest.mark.parametrize("quiet", [0.5, 4.0, 60.0])
-def test_time_without_attempts_is_not_a_window(quiet: float) -> None:
+def test_time_without_attempts_is_not_a_window(quiet):
     stream, closed, _ = replay([*steady(EPOCH, EPOCH + 3, 0.05), *steady(EPOCH + 3 + quiet, EPOCH + 6 + quiet, 0.05)])
     assert closed == []
     assert stream.windows == ()
 
 
-def test_load_that_ends_in_an_outage_leaves_a_window_without_an_end() -> None:
+def test_load_that_ends_in_an_outage_leaves_a_window_without_an_end():
     writes = [*steady(EPOCH, EPOCH + 3, 0.05), *failing(EPOCH + 3, EPOCH + 5, 0.05)]
     stream, closed, _ = replay([*writes, *steady(EPOCH + 60, EPOCH + 62, 0.05)])
     assert closed == []
@@ -491,7 +491,7 @@ def test_load_that_ends_in_an_outage_leaves_a_window_without_an_end() -> None:
     assert stream.drain(EPOCH + 20).open_window is None
 
 
-def test_longest_gap_and_throughput_are_kept_for_the_meter() -> None:
+def test_longest_gap_and_throughput_are_kept_for_the_meter():
     writes = [
         *steady(EPOCH, EPOCH + 10, 0.02),
         *failing(EPOCH + 10, EPOCH + 10.2, 0.02),
@@ -511,11 +511,11 @@ def test_longest_gap_and_throughput_are_kept_for_the_meter() -> None:
     assert stream.history.between(EPOCH + 5, EPOCH + 7) == 100
 
 
-def test_two_threads_lose_nothing() -> None:
+def test_two_threads_lose_nothing():
     stream = WriteStream()
     each = 20_000
 
-    def report() -> None:
+    def report():
         for n in range(each):
             stream.started(EPOCH + n * 1e-4)
             stream.acknowledged(EPOCH + n * 1e-4 + 1e-5, EPOCH + n * 1e-4)
@@ -533,7 +533,7 @@ def test_two_threads_lose_nothing() -> None:
 
 
 @pytest.mark.heavy
-def test_memory_is_bounded() -> None:
+def test_memory_is_bounded():
     stream = WriteStream()
     for n in range(100_000):
         at = EPOCH + n * 0.05
@@ -546,7 +546,7 @@ def test_memory_is_bounded() -> None:
     assert max(sizes.values()) < 2_000, sizes
 
 
-def test_writes_that_never_left_this_machine_are_no_time_without_writes() -> None:
+def test_writes_that_never_left_this_machine_are_no_time_without_writes():
     stream = WriteStream()
     for at in (1.0, 1.1, 1.2, 5.0):
         stream.started(at)

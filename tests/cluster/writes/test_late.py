@@ -1,7 +1,5 @@
 """Refused writes that appear after their run was verified are found when they are read once more."""
 
-from __future__ import annotations
-
 import asyncio
 
 from confman_tui.cluster.client import ConfmanClient
@@ -14,7 +12,7 @@ from tests.support.three_servers import Trio
 SPACES = ("bench-small-000", "bench-small-001")
 
 
-def ledger_of(*outcomes: WriteOutcome, first: int = 0) -> WriteLedger:
+def ledger_of(*outcomes, first=0):
     ledger = WriteLedger()
     for number, outcome in enumerate(outcomes, start=first):
         key = f"key-{number:012x}"
@@ -22,12 +20,12 @@ def ledger_of(*outcomes: WriteOutcome, first: int = 0) -> WriteLedger:
     return ledger
 
 
-def appears(trio: Trio, number: int, *nodes: int, value: str = "") -> None:
+def appears(trio, number, *nodes, value=""):
     for node in nodes:
         trio.nodes[node].entries[SPACES[number % 2], f"key-{number:012x}"] = value or f"value {number}"
 
 
-async def reading_of(late: LateWrites, trio: Trio, *nodes: int, stop: bool = False) -> LateReading:
+async def reading_of(late, trio, *nodes, stop=False):
     reading, stopped = LateReading(), asyncio.Event()
     if stop:
         stopped.set()
@@ -40,7 +38,7 @@ async def reading_of(late: LateWrites, trio: Trio, *nodes: int, stop: bool = Fal
 REFUSED, UNKNOWN, ACKNOWLEDGED = WriteOutcome.REFUSED, WriteOutcome.UNKNOWN, WriteOutcome.ACKNOWLEDGED
 
 
-async def test_a_late_phantom_is_reported_once_with_its_run_and_each_nodes_value() -> None:
+async def test_a_late_phantom_is_reported_once_with_its_run_and_each_nodes_value():
     late = LateWrites()
     await late.take_in("write-1u", ledger_of(ACKNOWLEDGED, REFUSED, UNKNOWN, REFUSED), 16, 100, ())
     await late.take_in("write-10u", ledger_of(REFUSED, REFUSED, first=10), 16, 100, {f"{SPACES[0]}/key-{10:012x}"})
@@ -63,7 +61,7 @@ async def test_a_late_phantom_is_reported_once_with_its_run_and_each_nodes_value
         ]
 
 
-async def test_unreadable_keys_are_counted() -> None:
+async def test_unreadable_keys_are_counted():
     late = LateWrites()
     await late.take_in("write-1u", ledger_of(REFUSED, REFUSED), 16, 100, ())
     async with Trio() as trio:

@@ -1,7 +1,5 @@
 """Booking keeps every write, from two threads at once."""
 
-from __future__ import annotations
-
 import errno
 import threading
 from pathlib import Path
@@ -35,7 +33,7 @@ booked = st.builds(
 
 
 @given(st.lists(st.tuples(st.sampled_from(["a", "b"]), booked)))
-def test_recorded_writes_are_read_back(writes: list[tuple[str, BookedWrite]]) -> None:
+def test_recorded_writes_are_read_back(writes):
     ledger = WriteLedger()
     for namespace, write in writes:
         ledger.book(namespace, write.key, write.digest, write.started, write.ended, write.node, write.outcome)
@@ -49,7 +47,7 @@ def test_recorded_writes_are_read_back(writes: list[tuple[str, BookedWrite]]) ->
 
 @pytest.mark.heavy
 @given(st.lists(st.lists(st.tuples(st.sampled_from(["a", "b"]), booked))))
-def test_many_at_once_are_booked_as_one_by_one(parts: list[list[tuple[str, BookedWrite]]]) -> None:
+def test_many_at_once_are_booked_as_one_by_one(parts):
     one, other = WriteLedger(), WriteLedger()
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr(ledger_module, "_CHUNK_BYTES", 100)
@@ -63,11 +61,11 @@ def test_many_at_once_are_booked_as_one_by_one(parts: list[list[tuple[str, Booke
         assert list(one.writes(namespace)) == list(other.writes(namespace))
 
 
-def test_no_write_is_lost_when_two_threads_use_the_book(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_no_write_is_lost_when_two_threads_use_the_book(monkeypatch):
     monkeypatch.setattr(ledger_module, "_CHUNK_BYTES", 1000)
     book = WriteBook()
 
-    def report(number: int) -> None:
+    def report(number):
         for n in range(10_000):
             book.ended("shared", f"key-{number:04x}{n:08x}", n, 1.0, 2.0, NODES[number], WriteOutcome.ACKNOWLEDGED)
 
@@ -83,11 +81,11 @@ def test_no_write_is_lost_when_two_threads_use_the_book(monkeypatch: pytest.Monk
     assert found == {f"key-{number:04x}{n:08x}": n for number in range(2) for n in range(10_000)}
 
 
-def test_a_full_disk_keeps_the_writes_in_memory(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_full_disk_keeps_the_writes_in_memory(monkeypatch):
     monkeypatch.setattr(ledger_module, "_CHUNK_BYTES", 1000)
     put, calls = SpillFile.put, iter(range(10**6))
 
-    def sometimes(self: SpillFile, block: bytes | bytearray) -> Spilled:
+    def sometimes(self, block):
         if next(calls) % 3 == 0:
             raise OSError(errno.ENOSPC, "No space left on device")
         return put(self, block)
@@ -101,7 +99,7 @@ def test_a_full_disk_keeps_the_writes_in_memory(monkeypatch: pytest.MonkeyPatch)
     assert ledger.outcomes() == (10_000, 0, 0)
 
 
-def test_spilled_blocks_come_back_and_their_file_goes() -> None:
+def test_spilled_blocks_come_back_and_their_file_goes():
     before = len(list(Path("/proc/self/fd").iterdir()))
     file = SpillFile()
     blocks = [file.put(bytes([number]) * number * 1000) for number in range(5)]
@@ -111,12 +109,12 @@ def test_spilled_blocks_come_back_and_their_file_goes() -> None:
     assert len(list(Path("/proc/self/fd").iterdir())) == before
 
 
-def fill(ledger: WriteLedger, number: int) -> None:
+def fill(ledger, number):
     for n in range(10_000):
         ledger.book("shared", f"key-{number:04x}{n:08x}", n, 1.0, 2.0, NODES[number], WriteOutcome.ACKNOWLEDGED)
 
 
-def test_a_write_can_be_booked_while_another_is_read() -> None:
+def test_a_write_can_be_booked_while_another_is_read():
     ledger = WriteLedger()
     fill(ledger, 0)
     reading = ledger.writes("shared")
@@ -126,7 +124,7 @@ def test_a_write_can_be_booked_while_another_is_read() -> None:
     assert len(ledger) == 10_001
 
 
-def test_the_book_feeds_stream_and_ledger_and_starts_a_new_page() -> None:
+def test_the_book_feeds_stream_and_ledger_and_starts_a_new_page():
     book = WriteBook()
     observer: WriteObserver = book
     for n, outcome in enumerate(OUTCOMES):
@@ -142,7 +140,7 @@ def test_the_book_feeds_stream_and_ledger_and_starts_a_new_page() -> None:
     assert len(book.ledger) == 1
 
 
-def test_writes_settled_on_the_loads_thread_are_recorded_once() -> None:
+def test_writes_settled_on_the_loads_thread_are_recorded_once():
     book = WriteBook()
     for n in range(10):
         book.ended("bench", f"key-{n:012x}", n, 1.0 + n, 2.0 + n, NODES[0], WriteOutcome.ACKNOWLEDGED)

@@ -1,7 +1,5 @@
 """What the answers of some nodes prove of a write, against all that the others may hold."""
 
-from __future__ import annotations
-
 from itertools import product
 
 import pytest
@@ -22,12 +20,12 @@ answers = st.lists(
 """Of each configured node: what it shows (None: it was not read), and whether it is behind."""
 
 
-def shown_and_behind(nodes: list[tuple[KeyState | None, bool]]) -> tuple[dict[str, KeyState], set[str]]:
+def shown_and_behind(nodes):
     shown = {f"n{number}": state for number, (state, _) in enumerate(nodes) if state is not None}
     return shown, {f"n{number}" for number, (_, behind) in enumerate(nodes) if behind}
 
 
-def holders(nodes: list[tuple[KeyState | None, bool]]) -> set[int]:
+def holders(nodes):
     """On how many nodes the write may stand in the end: nodes that were not read and those that are behind and lack it
     may hold it, or not."""
     certain = sum(state is KeyState.GOOD for state, _ in nodes)
@@ -36,7 +34,7 @@ def holders(nodes: list[tuple[KeyState | None, bool]]) -> set[int]:
 
 
 @given(answers)
-def test_a_verdict_holds_whatever_the_unread_nodes_hold(nodes: list[tuple[KeyState | None, bool]]) -> None:
+def test_a_verdict_holds_whatever_the_unread_nodes_hold(nodes):
     shown, behind = shown_and_behind(nodes)
     fate = fate_of(len(nodes), shown, behind)
     possible = holders(nodes)
@@ -55,17 +53,15 @@ def test_a_verdict_holds_whatever_the_unread_nodes_hold(nodes: list[tuple[KeySta
 
 @given(answers)
 def test_fewer_than_a_majority_never_proves_that_a_write_was_kept_or_lost(
-    nodes: list[tuple[KeyState | None, bool]],
-) -> None:
+    nodes,
+):
     shown, behind = shown_and_behind(nodes)
     if len(shown) < majority(len(nodes)):
         assert fate_of(len(nodes), shown, behind) in (Fate.DIVERGED, Fate.NOT_CAUGHT_UP, Fate.UNPROVEN)
 
 
 @given(answers, st.sampled_from([KeyState.GOOD, *WRONG]))
-def test_a_further_node_never_takes_a_loss_or_a_difference_back(
-    nodes: list[tuple[KeyState | None, bool]], more: KeyState
-) -> None:
+def test_a_further_node_never_takes_a_loss_or_a_difference_back(nodes, more):
     shown, behind = shown_and_behind(nodes)
     before = fate_of(len(nodes), shown, behind)
     for number, (state, _) in enumerate(nodes):
@@ -77,8 +73,8 @@ def test_a_further_node_never_takes_a_loss_or_a_difference_back(
 
 @given(st.lists(answers, max_size=8))
 def test_each_key_is_counted_under_one_fate_and_broken_ones_with_what_each_node_holds(
-    keys: list[list[tuple[KeyState | None, bool]]],
-) -> None:
+    keys,
+):
     configured = [f"n{number}" for number in range(7)]
     counts = VerificationCounts(configured)
     for number, nodes in enumerate(keys):
@@ -107,5 +103,5 @@ def test_each_key_is_counted_under_one_fate_and_broken_ones_with_what_each_node_
         (STRANGE, KeyState.OTHER),
     ],
 )
-def test_a_read_of_an_acknowledged_write(digest: int | None, state: KeyState) -> None:
+def test_a_read_of_an_acknowledged_write(digest, state):
     assert ACKNOWLEDGED.see(digest) is state

@@ -1,10 +1,7 @@
 """Verification against real servers that lose, alter, delay or invent writes on purpose."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
-from collections.abc import Callable
 from functools import partial
 from itertools import combinations
 
@@ -14,19 +11,19 @@ from hypothesis import strategies as st
 
 from confman_tui.cluster.client import ConfmanClient
 from confman_tui.cluster.write_outcome import WriteOutcome, value_digest
-from confman_tui.cluster.write_verdict import Breach, UnreadNode, Verification
+from confman_tui.cluster.write_verdict import Breach, UnreadNode
 from confman_tui.cluster.writes import node_reader, slices
 from confman_tui.cluster.writes import verification as verify_module
 from confman_tui.cluster.writes.ledger import BookedWrite, WriteBook, WriteLedger
 from confman_tui.cluster.writes.rules import KeyState, demand
 from confman_tui.cluster.writes.verification import verify
 from confman_tui.core.clock import now
-from tests.support.three_servers import PutRule, Trio
+from tests.support.three_servers import Trio
 
 NAMESPACES = ("bench-small-000", "bench-small-001")
 
 
-async def load(trio: Trio, http: ConfmanClient, writes: int = 30, timeout_s: float = 2.0) -> WriteBook:
+async def load(trio, http, writes=30, timeout_s=2.0):
     """This many writes through the client, in turn to each node and namespace, booked as a run books them."""
     book = WriteBook()
     for number in range(writes):
@@ -38,20 +35,18 @@ async def load(trio: Trio, http: ConfmanClient, writes: int = 30, timeout_s: flo
     return book
 
 
-def lost_at(number: int) -> tuple[str, str]:
+def lost_at(number):
     return NAMESPACES[number % len(NAMESPACES)], f"key-{number:012x}"
 
 
-async def verified(
-    harm: Callable[[Trio], None], rule: PutRule | None = None, reread_s: float = 0.3, **options: object
-) -> Verification:
+async def verified(harm, rule=None, reread_s=0.3, **options):
     async with Trio(rule) as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         harm(trio)
         return await verify(http, book.ledger, trio.urls, reread_s=reread_s, **options)  # type: ignore[arg-type]
 
 
-def delayed(seconds: float, trio: Trio) -> None:
+def delayed(seconds, trio):
     """Two nodes show one write that much later."""
     trio.delay(*lost_at(7), seconds, 0, 1)
 
@@ -61,22 +56,22 @@ class TestOneWriteOfThirty:
     """Each harm, to one acknowledged write, seen through a listing and key by key."""
 
     @pytest.fixture(autouse=True)
-    def way(self, by_key: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    def way(self, by_key, monkeypatch):
         if by_key:
             monkeypatch.setattr(node_reader, "LISTING_BYTES", 10)
             monkeypatch.setattr(slices, "SLICE_KEYS", 4)
             monkeypatch.setattr(verify_module, "SLICE_KEYS", 4)
 
-    async def test_nothing_wrong(self) -> None:
+    async def test_nothing_wrong(self):
         result = await verified(lambda trio: None)
         assert (result.acknowledged, result.checked, result.lost, result.stale) == (30, 30, 0, 0)
         assert result.passed
         assert result.note == ""
 
-    async def test_gone_or_different_on_a_majority_is_lost_on_one_node_diverged(self) -> None:
+    async def test_gone_or_different_on_a_majority_is_lost_on_one_node_diverged(self):
         harms = [(how, nodes) for how in ("lose", "alter") for n in (1, 2, 3) for nodes in combinations(range(3), n)]
 
-        def harm(trio: Trio) -> None:
+        def harm(trio):
             for number, (how, nodes) in enumerate(harms):
                 getattr(trio, how)(*lost_at(number), *nodes)
 
@@ -95,13 +90,13 @@ class TestOneWriteOfThirty:
     @pytest.mark.parametrize("nodes", [(0,), (1, 2)])
     @pytest.mark.parametrize("how", ["lose", "alter"])
     @pytest.mark.heavy
-    async def test_one_write_alone_is_found(self, nodes: tuple[int, ...], how: str) -> None:
+    async def test_one_write_alone_is_found(self, nodes, how):
         result = await verified(lambda trio: getattr(trio, how)(*lost_at(7), *nodes))
         assert (result.lost, result.diverged) == ((0, 1) if len(nodes) == 1 else (1, 0))
         assert result.judged
         assert not result.passed
 
-    async def test_a_difference_that_heals_during_the_reread_is_stale_and_passes(self) -> None:
+    async def test_a_difference_that_heals_during_the_reread_is_stale_and_passes(self):
         # a busy machine reads it first when it has healed
         for delay_s in (0.5, 2.0, 8.0, 30.0):
             result = await verified(partial(delayed, delay_s), reread_s=60.0)
@@ -113,17 +108,17 @@ class TestOneWriteOfThirty:
         assert 0.25 <= result.seconds < 60.0
 
     @pytest.mark.heavy
-    async def test_delayed_by_more_is_not(self) -> None:
+    async def test_delayed_by_more_is_not(self):
         assert (await verified(lambda trio: trio.delay(*lost_at(7), 600.0, 2))).diverged == 1
         assert (await verified(lambda trio: trio.delay(*lost_at(7), 600.0, 1, 2))).lost == 1
 
 
-async def test_a_node_that_lags_in_many_namespaces_is_waited_for_once(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_node_that_lags_in_many_namespaces_is_waited_for_once(monkeypatch):
     monkeypatch.setattr(
         "tests.cluster.writes.test_verification.NAMESPACES", tuple(f"bench-small-{at:03}" for at in range(30))
     )
 
-    def harm(trio: Trio) -> None:
+    def harm(trio):
         trio.nodes[2].entries.clear()
 
     result = await verified(harm, reread_s=1.2)
@@ -132,8 +127,8 @@ async def test_a_node_that_lags_in_many_namespaces_is_waited_for_once(monkeypatc
     assert 1.2 <= result.seconds < 15 * 1.2
 
 
-def nth(number: int, verdict: str, keep: bool) -> PutRule:
-    def rule(trio: Trio, count: int, namespace: str, key: str, value: str) -> str | None:
+def nth(number, verdict, keep):
+    def rule(trio, count, namespace, key, value):
         if count != number:
             return None
         if not keep:
@@ -145,7 +140,7 @@ def nth(number: int, verdict: str, keep: bool) -> PutRule:
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("verdict", ["unknown", "reset", "hang"])
-async def test_unknown_and_present_is_recovered_and_absent_is_nothing(verdict: str) -> None:
+async def test_unknown_and_present_is_recovered_and_absent_is_nothing(verdict):
     async with Trio(nth(5, verdict, keep=True)) as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, timeout_s=2.0)
         result = await verify(http, book.ledger, trio.urls, reread_s=0.2)
@@ -157,7 +152,7 @@ async def test_unknown_and_present_is_recovered_and_absent_is_nothing(verdict: s
     assert (result.unknown, result.recovered, result.lost, result.stale) == (1, 0, 0, 0)
 
 
-async def test_refused_but_present_is_a_phantom_and_absent_is_well() -> None:
+async def test_refused_but_present_is_a_phantom_and_absent_is_well():
     result = await verified(lambda trio: None, nth(5, "refuse", keep=True))
     assert (result.acknowledged, result.refused, result.phantom, result.lost) == (29, 1, 1, 0)
     assert result.lost_keys == ("/".join(lost_at(4)),)
@@ -167,25 +162,25 @@ async def test_refused_but_present_is_a_phantom_and_absent_is_well() -> None:
     assert result.passed
 
 
-async def test_a_phantom_on_one_node_only_is_one_too() -> None:
+async def test_a_phantom_on_one_node_only_is_one_too():
     result = await verified(lambda trio: trio.lose(*lost_at(4), 0, 1), nth(5, "refuse", keep=True))
     assert result.phantom == 1
 
 
-async def test_a_lying_leader_is_caught_at_every_place() -> None:
+async def test_a_lying_leader_is_caught_at_every_place():
     """Each write of thirty in turn is acknowledged and dropped."""
 
-    def rule(trio: Trio, count: int, namespace: str, key: str, value: str) -> str | None:
+    def rule(trio, count, namespace, key, value):
         if count % 3 == 0:
             trio.lose(namespace, key, 0, 1, 2)
-        return None
+        return
 
     result = await verified(lambda trio: None, rule)
     assert result.lost == 10
     assert len(result.lost_keys) == 10
 
 
-async def test_no_acknowledged_write_is_nothing_to_judge() -> None:
+async def test_no_acknowledged_write_is_nothing_to_judge():
     result = await verified(lambda trio: None, lambda *_: "unknown")
     assert (result.acknowledged, result.unknown, result.recovered) == (0, 30, 30)
     assert not result.judged
@@ -197,7 +192,7 @@ async def test_no_acknowledged_write_is_nothing_to_judge() -> None:
     assert "nothing to judge" in result.note
 
 
-async def test_off_reads_nothing_and_a_sample_reads_its_number() -> None:
+async def test_off_reads_nothing_and_a_sample_reads_its_number():
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         off = await verify(http, book.ledger, trio.urls, mode="off")
@@ -214,7 +209,7 @@ async def test_off_reads_nothing_and_a_sample_reads_its_number() -> None:
         assert many.lost == 30
 
 
-async def test_the_cheaper_way_is_taken() -> None:
+async def test_the_cheaper_way_is_taken():
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, writes=6)
         await verify(http, book.ledger, trio.urls)
@@ -228,8 +223,8 @@ async def test_the_cheaper_way_is_taken() -> None:
 
 
 async def test_a_node_that_answers_again_is_waited_for_and_one_that_does_not_is_named(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+    monkeypatch,
+):
     monkeypatch.setattr(node_reader, "PAUSES_S", (0.05, 0.1, 0.2))
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
@@ -260,22 +255,22 @@ async def test_a_node_that_answers_again_is_waited_for_and_one_that_does_not_is_
 class Behind:
     """A node that is behind until it has been asked about ``times`` times; implements `Standing`."""
 
-    def __init__(self, node: str, asked: int = 1_000_000, *, worth: bool = False) -> None:
+    def __init__(self, node, asked=1_000_000, *, worth=False):
         self.node = node
         self.left = asked
         self.worth = worth
 
-    def why_behind(self, node: str) -> str:
+    def why_behind(self, node):
         if node != self.node or self.left <= 0:
             return ""
         self.left -= 1
         return "not ready for 30 s"
 
-    def worth_waiting(self, node: str) -> bool:
+    def worth_waiting(self, node):
         return self.worth
 
 
-async def test_writes_that_stand_on_one_of_three_nodes_are_not_judged_while_the_others_cannot_be_read() -> None:
+async def test_writes_that_stand_on_one_of_three_nodes_are_not_judged_while_the_others_cannot_be_read():
     """Both ways of not reading them: left out from the beginning, and given up."""
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
@@ -297,7 +292,7 @@ async def test_writes_that_stand_on_one_of_three_nodes_are_not_judged_while_the_
         assert (result.nodes_read, result.nodes, result.judged) == (2, 4, False)
 
 
-async def test_writes_missing_on_a_node_that_is_behind_are_not_caught_up_and_it_is_named() -> None:
+async def test_writes_missing_on_a_node_that_is_behind_are_not_caught_up_and_it_is_named():
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         late, port = trio.urls[2], trio.urls[2].rpartition(":")[2]
@@ -326,7 +321,7 @@ async def test_writes_missing_on_a_node_that_is_behind_are_not_caught_up_and_it_
         assert result.note.startswith(f"not read: :{port} (refused for 30 s); no node was left")
 
 
-async def test_a_node_that_is_behind_is_waited_for_and_then_has_all_its_time_to_heal() -> None:
+async def test_a_node_that_is_behind_is_waited_for_and_then_has_all_its_time_to_heal():
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         late = trio.urls[2]
@@ -342,7 +337,7 @@ async def test_a_node_that_is_behind_is_waited_for_and_then_has_all_its_time_to_
 
 
 @pytest.mark.heavy
-async def test_progress_is_reported_and_a_stop_returns_partial_results(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_progress_is_reported_and_a_stop_returns_partial_results(monkeypatch):
     monkeypatch.setattr(node_reader, "LISTING_BYTES", 10)
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, writes=300)
@@ -351,7 +346,7 @@ async def test_progress_is_reported_and_a_stop_returns_partial_results(monkeypat
         reports: list[tuple[int, int]] = []
         stop = asyncio.Event()
 
-        def progress(done: int, total: int) -> None:
+        def progress(done, total):
             reports.append((done, total))
             if done >= 200:
                 stop.set()
@@ -365,7 +360,7 @@ async def test_progress_is_reported_and_a_stop_returns_partial_results(monkeypat
         assert (result.judged, result.missed, result.unread) == (False, True, 300 - result.checked)
 
 
-async def test_writes_that_a_stop_kept_from_being_reread_are_not_lost() -> None:
+async def test_writes_that_a_stop_kept_from_being_reread_are_not_lost():
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         trio.lose(*lost_at(3), 0, 1, 2)
@@ -376,7 +371,7 @@ async def test_writes_that_a_stop_kept_from_being_reread_are_not_lost() -> None:
         assert result.unread == 30 - result.checked > 0
 
 
-async def test_many_writes_are_judged_in_slices_from_a_listing_each(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_many_writes_are_judged_in_slices_from_a_listing_each(monkeypatch):
     monkeypatch.setattr(slices, "SLICE_KEYS", 10)
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, writes=50)
@@ -394,9 +389,7 @@ async def test_many_writes_are_judged_in_slices_from_a_listing_each(monkeypatch:
     st.integers(1, 5),
     st.one_of(st.none(), st.sets(st.integers(0, 30))),
 )
-def test_slices_hold_each_key_once_with_all_its_writes(
-    writes: list[tuple[str, int, WriteOutcome]], size: int, positions: set[int] | None
-) -> None:
+def test_slices_hold_each_key_once_with_all_its_writes(writes, size, positions):
     """However the keys repeat, and though the bitmap that finds repeated ones errs for some."""
     ledger = WriteLedger()
     by_key: dict[str, list[BookedWrite]] = {}
@@ -408,7 +401,7 @@ def test_slices_hold_each_key_once_with_all_its_writes(
     if positions is not None:
         wanted = {f"key-{letter * 12}" for number, (letter, _, _) in enumerate(writes) if number in positions}
 
-    async def pieces() -> list[slices.Slice]:
+    async def pieces():
         return [work async for work in slices.slices_of(ledger, "ns", positions, 100)]
 
     with pytest.MonkeyPatch.context() as patch:
@@ -436,9 +429,7 @@ one_key = st.lists(
 
 @example([BookedWrite("k", n, 3.0 * n, 3.0 * n + 1, "n", WriteOutcome.ACKNOWLEDGED) for n in (1, 2)], 1)
 @given(one_key, st.one_of(st.none(), st.integers(1, 5)))
-def test_possible_values_are_those_that_some_order_of_the_writes_leaves(
-    writes: list[BookedWrite], shown: int | None
-) -> None:
+def test_possible_values_are_those_that_some_order_of_the_writes_leaves(writes, shown):
     """Against all orders in which the writes can have happened, each between its start and its end (or, unknown, at
     any later time, or never)."""
     acknowledged = [write for write in writes if write.outcome is WriteOutcome.ACKNOWLEDGED]

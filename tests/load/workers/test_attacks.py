@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import socket
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import ExitStack, contextmanager, suppress
 
 import msgspec
@@ -20,7 +20,6 @@ from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.load.workers.gate import ENDLESS
 from confman_tui.load.workers.messages import Drained, Kind, Pulse, RunBroken, TroubleSeen
 from confman_tui.load.workers.plan import WorkerPlan
-from tests.support.confman_server import Server
 from tests.support.fake_worker import (
     FakeWorker,
     connected,
@@ -39,7 +38,7 @@ MB = 1 << 20
 
 
 @pytest.fixture(scope="module", autouse=True)
-def state(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+def state(tmp_path_factory):
     """The logs of these tests' workers go to a folder of their own."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_STATE_HOME", str(tmp_path_factory.mktemp("state")))
@@ -49,7 +48,7 @@ def state(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 class Port:
     """An engine with one local worker and places for others, and what it said of them."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.troubles: list[str] = []
         self.engine = Engine()
         self.engine.on_trouble = self.troubles.append
@@ -57,7 +56,7 @@ class Port:
         self.port = 0
 
     @contextmanager
-    def joined(self, count: int) -> Iterator[list[FakeWorker]]:
+    def joined(self, count):
         """Join ``count`` workers with the token, besides the local one."""
         the_plan = WorkerPlan(1, count, token=TOKEN)
         addresses: list[str] = []
@@ -77,29 +76,29 @@ class Port:
 
 
 @pytest.fixture(scope="module")
-def kept(state: None) -> Iterator[Port]:
+def kept(state):
     made = Port()
     yield made
     assert made.engine.close(DEADLINE_S)
 
 
 @pytest.fixture
-def port(kept: Port) -> Iterator[Port]:
+def port(kept):
     yield kept
     kept.engine.stop_run()
     wait_until(lambda: not kept.engine.health().running)
 
 
-def shown_plainly(sentences: list[str]) -> bool:
+def shown_plainly(sentences):
     return all(sentence.isprintable() and not sentence.startswith("=") for sentence in sentences)
 
 
-def greeting(version: int, mechanism: bytes) -> bytes:
+def greeting(version, mechanism):
     """What a peer of an older ZMTP, or without encryption, begins with (rfc.zeromq.org/spec/23)."""
     return b"\xff" + bytes(8) + b"\x7f" + bytes([version, 0]) + mechanism.ljust(20, b"\0") + bytes(32)
 
 
-def test_a_worker_without_the_token_is_refused_reported_once_and_disturbs_nobody(port: Port, server: Server) -> None:
+def test_a_worker_without_the_token_is_refused_reported_once_and_disturbs_nobody(port, server):
     with port.joined(0):
         port.engine.set_targets(server.url, (server.url,))
         future = port.engine.run(replace(plan(seconds=1.0), workers=1), on_sample=lambda sample: None)
@@ -127,7 +126,7 @@ def test_a_worker_without_the_token_is_refused_reported_once_and_disturbs_nobody
         assert psutil.Process().memory_info().rss - memory < 64 * MB
 
 
-def write(fake: FakeWorker, url: str, **changes: object) -> bytes:
+def write(fake, url, **changes):
     """A write that this worker was asked for, with changes."""
     assert fake.prepared is not None
     at = now()
@@ -210,14 +209,14 @@ def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, mon
 
 
 @contextmanager
-def highest_memory() -> Iterator[list[int]]:
+def highest_memory():
     """The most that this process took while inside, in bytes more than before; to be read afterwards."""
     process = psutil.Process()
     before = process.memory_info().rss
     highest = [0]
     ended = threading.Event()
 
-    def look() -> None:
+    def look():
         while not ended.wait(0.002):
             highest[0] = max(highest[0], process.memory_info().rss - before)
 
@@ -231,9 +230,7 @@ def highest_memory() -> Iterator[list[int]]:
 
 
 @pytest.mark.heavy
-def test_a_message_of_endless_parts_costs_its_sender_the_place_and_the_master_no_memory(
-    port: Port, server: Server
-) -> None:
+def test_a_message_of_endless_parts_costs_its_sender_the_place_and_the_master_no_memory(port, server):
     with port.joined(1) as (fake,):
         port.engine.set_targets(server.url, (server.url,))
         the_plan = replace(plan(users=2, seconds=2.0, wait_s=(0.001, 0.002)), workers=2)
@@ -253,7 +250,7 @@ def test_a_message_of_endless_parts_costs_its_sender_the_place_and_the_master_no
 
 
 @pytest.mark.heavy
-def test_a_worker_whose_report_contradicts_its_requests_makes_the_figures_invalid(port: Port, server: Server) -> None:
+def test_a_worker_whose_report_contradicts_its_requests_makes_the_figures_invalid(port, server):
     with port.joined(1) as (fake,):
         port.engine.set_targets(server.url, (server.url,))
         future = port.engine.run(replace(plan(users=2, seconds=0.5), workers=2), on_sample=lambda sample: None)
@@ -266,7 +263,7 @@ def test_a_worker_whose_report_contradicts_its_requests_makes_the_figures_invali
 
 
 @pytest.mark.heavy
-def test_an_uninvited_worker_gets_no_share(port: Port, server: Server) -> None:
+def test_an_uninvited_worker_gets_no_share(port, server):
     """One more with the token than there are places, one with a made-up ticket, and one of another version."""
     with port.joined(1) as (fake,), ExitStack() as stack:
         hello: dict[str, object] = {"version": "9.9.9\x1b[2J", "protocol": 1, "name": "=1+1"}
@@ -312,7 +309,7 @@ Mutation = tuple[int, int, int, object]
 mutations: st.SearchStrategy[Mutation] = st.tuples(st.integers(0, 6), st.integers(0, 30), st.integers(0, 30), values)
 
 
-def mutated(mutation: Mutation, fake: FakeWorker, url: str) -> bytes:
+def mutated(mutation, fake, url):
     """A valid message of the worker's with one field of it, or of what it holds, replaced; or plain bytes."""
     assert fake.prepared is not None
     which, field, inner, value = mutation
@@ -342,7 +339,7 @@ def mutated(mutation: Mutation, fake: FakeWorker, url: str) -> bytes:
     return msgspec.msgpack.encode(value) + bytes([field])
 
 
-def fuzz(port: Port, server: Server, drawn: list[Mutation]) -> None:
+def fuzz(port, server, drawn):
     with port.joined(len(drawn)) as fakes:
         port.engine.set_targets(server.url, (server.url,))
         server.control(clear=True)
@@ -368,7 +365,7 @@ def fuzz(port: Port, server: Server, drawn: list[Mutation]) -> None:
         assert shown_plainly([*port.troubles, outcome.invalid])
 
 
-def batches(count: int) -> st.SearchStrategy[list[Mutation]]:
+def batches(count):
     return st.lists(mutations, min_size=count, max_size=count)
 
 
@@ -378,7 +375,7 @@ COMMON = settings(deadline=None, suppress_health_check=[HealthCheck.function_sco
 @pytest.mark.heavy
 @settings(COMMON, max_examples=4)
 @given(batches(25))
-def test_no_message_of_a_worker_ends_the_run_of_the_others(port: Port, server: Server, drawn: list[Mutation]) -> None:
+def test_no_message_of_a_worker_ends_the_run_of_the_others(port, server, drawn):
     fuzz(port, server, drawn)
 
 
@@ -386,7 +383,5 @@ def test_no_message_of_a_worker_ends_the_run_of_the_others(port: Port, server: S
 @pytest.mark.timeout(1800)
 @settings(COMMON, max_examples=50)
 @given(batches(40))
-def test_no_message_of_two_thousand_ends_the_run_of_the_others(
-    port: Port, server: Server, drawn: list[Mutation]
-) -> None:
+def test_no_message_of_two_thousand_ends_the_run_of_the_others(port, server, drawn):
     fuzz(port, server, drawn)

@@ -1,7 +1,5 @@
 """The parts of a distributed run that need no process: what goes over the wire, how seconds are put together."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from math import inf
@@ -49,7 +47,7 @@ seconds = st.builds(
 )
 
 
-def over_the_wire(message: messages.FromWorker | messages.FromMaster) -> Any:
+def over_the_wire(message):
     """As Locust's messages carry it."""
     from locust.rpc.protocol import Message
 
@@ -58,19 +56,19 @@ def over_the_wire(message: messages.FromWorker | messages.FromMaster) -> Any:
     return messages.from_worker(data) if isinstance(message, messages.FromWorker) else messages.from_master(data)
 
 
-def altered(message: messages.FromWorker | messages.FromMaster, **changes: object) -> bytes:
+def altered(message, **changes):
     """A message with other values than its form allows."""
     plain: dict[str, object] = msgspec.msgpack.decode(messages.encode(message), strict=False)
     return messages.encode(plain | changes)
 
 
 @given(seconds)
-def test_a_second_goes_over_the_wire_whole(second: SecondCounts) -> None:
+def test_a_second_goes_over_the_wire_whole(second):
     back: SecondCounted = over_the_wire(SecondCounted(1, 1, False, second))
     assert back.counts == second
 
 
-def test_ten_thousand_answers_take_few_bytes() -> None:
+def test_ten_thousand_answers_take_few_bytes():
     alike = second_of(0.0, 1.0, reads=[1_000 + number % 500 for number in range(10_000)])
     apart = second_of(0.0, 1.0, reads=[100_000 + number for number in range(10_000)])
     assert len(messages.encode(SecondCounted(1, 1, False, alike))) < 4_000
@@ -81,7 +79,7 @@ not_numbers = st.none() | st.text() | st.integers(-(2**63), -1) | st.floats(allo
 
 
 @given(not_numbers)
-def test_malformed_seconds_are_refused(value: object) -> None:
+def test_malformed_seconds_are_refused(value):
     message = SecondCounted(1, 1, False, second_of(0.0, 1.0, reads=[5], failures={(True, Cause.RESET, "x"): 1}))
     counts: dict[str, Any] = msgspec.msgpack.decode(messages.encode(message), strict=False)["counts"]
     changes: tuple[dict[str, object], ...] = (
@@ -109,18 +107,18 @@ def test_malformed_seconds_are_refused(value: object) -> None:
 @pytest.mark.parametrize(
     "data", [b"", b"\xc1", b"\xff" * 9, b"\x80", messages.encode({"type": "PrepareRun", "run": 1})]
 )
-def test_malformed_messages_of_workers_are_refused(data: bytes) -> None:
+def test_malformed_messages_of_workers_are_refused(data):
     with pytest.raises(ValueError):
         messages.from_worker(data)
 
 
 @pytest.mark.parametrize("data", [None, "text", 5, {}])
-def test_values_other_than_bytes_are_refused(data: Any) -> None:
+def test_values_other_than_bytes_are_refused(data):
     with pytest.raises(TypeError):
         messages.from_worker(data)
 
 
-def test_a_plan_goes_over_the_wire_with_its_secrets_only_to_local_workers() -> None:
+def test_a_plan_goes_over_the_wire_with_its_secrets_only_to_local_workers():
     whole = replace(plan(csv_prefix=Path("somewhere")), rate=12.5, warmup_s=3.0, workers=2, reads=Reads.FOLLOWERS)
     whole = replace(whole, access=Access("etcd", Account("bench", "its password"), "serializable"))
     share, targets = WorkerShare(1, 2, 3, "abcde", "worker-2"), Targets("http://a:1", ("http://a:1",))
@@ -136,7 +134,7 @@ def test_a_plan_goes_over_the_wire_with_its_secrets_only_to_local_workers() -> N
     assert (back.run, back.share, back.targets, back.observed) == (7, share, targets, True)
 
 
-def test_targets_go_over_the_wire() -> None:
+def test_targets_go_over_the_wire():
     targets = Targets("http://a:1", ("http://a:1", "http://b:2"), "http://c:3", ("http://a:1",))
     assert over_the_wire(UseTargets(targets)) == UseTargets(targets)
     for wrong in (["http://a:1"], None, {"ready": "http://a:1"}, {"leader": 5}):
@@ -155,7 +153,7 @@ writes = st.tuples(
 )
 
 
-def replayed(batch: WriteBatch, offset: float) -> Book:
+def replayed(batch, offset):
     book = Book()
     report: WritesReported = over_the_wire(batch.take(1, offset))
     report.replay(book)
@@ -163,9 +161,7 @@ def replayed(batch: WriteBatch, offset: float) -> Book:
 
 
 @given(st.lists(st.floats(0, 2e9)), st.lists(writes, max_size=20), st.floats(-1e6, 1e6))
-def test_writes_go_over_the_wire_on_the_masters_clock(
-    starts: list[float], ends: list[tuple[str, str, int, float, float, str, WriteOutcome]], offset: float
-) -> None:
+def test_writes_go_over_the_wire_on_the_masters_clock(starts, ends, offset):
     batch = WriteBatch()
     for at in starts:
         batch.started(at)
@@ -179,7 +175,7 @@ def test_writes_go_over_the_wire_on_the_masters_clock(
     assert book.intended == [None] * len(ends), "in a closed loop, nothing was due before it was sent"
 
 
-def test_when_an_open_loops_writes_were_due_goes_over_the_wire_too() -> None:
+def test_when_an_open_loops_writes_were_due_goes_over_the_wire_too():
     batch = WriteBatch()
     batch.ended("space", "key", 1, 12.0, 12.5, "node", WriteOutcome.ACKNOWLEDGED, 10.0)
     book = replayed(batch, 100.0)
@@ -190,7 +186,7 @@ def test_when_an_open_loops_writes_were_due_goes_over_the_wire_too() -> None:
     "change",
     [{0: 5}, {1: None}, {2: -1}, {2: 2**64 - 1 + 0.5}, {3: "early"}, {6: 9}, {7: "late"}],
 )
-def test_malformed_writes_are_refused(change: dict[int, object]) -> None:
+def test_malformed_writes_are_refused(change):
     batch = WriteBatch()
     batch.ended("space", "key", 1, 1.0, 2.0, "node", WriteOutcome.UNKNOWN)
     message = batch.take(1, 0.0)
@@ -202,7 +198,7 @@ def test_malformed_writes_are_refused(change: dict[int, object]) -> None:
             messages.from_worker(altered(message, **wrong))
 
 
-def test_versions_are_named_so_that_they_differ() -> None:
+def test_versions_are_named_so_that_they_differ():
     ours = messages.identity()
     assert messages.version_words({"version": "0.0.7", "protocol": 1}, ours) == "0.0.7"
     older = {**ours, "protocol": messages.PROTOCOL - 1}
@@ -222,8 +218,8 @@ reports = st.lists(
 
 @given(reports)
 def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
-    reported: list[tuple[str, list[int], list[int], bool, float]],
-) -> None:
+    reported,
+):
     """Workers report their seconds on time, late or not at all until the end: the totals are those of all values."""
     merger, totals = SecondsMerger(100.0), RunTotals(100.0)
     for name in "abc":
@@ -278,7 +274,7 @@ def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
     assert sum(held.requests for held in outcome.by_node) == outcome.requests
 
 
-def test_a_second_waits_for_the_late_but_not_for_long() -> None:
+def test_a_second_waits_for_the_late_but_not_for_long():
     merger = SecondsMerger(0.0)
     merger.join("a")
     merger.join("b")
@@ -296,7 +292,7 @@ def test_a_second_waits_for_the_late_but_not_for_long() -> None:
     assert (sorted(second.reads), second.users, second.in_flight) == ([20, 30, 40], 5, 3)
 
 
-def test_a_worker_that_is_gone_is_not_waited_for() -> None:
+def test_a_worker_that_is_gone_is_not_waited_for():
     merger = SecondsMerger(0.0)
     merger.join("a")
     merger.join("b")
@@ -308,7 +304,7 @@ def test_a_worker_that_is_gone_is_not_waited_for() -> None:
     assert [second.end for second in [*merger.due(9.0), *merger.rest()]] == [1.4]
 
 
-def test_a_second_without_reports_is_empty() -> None:
+def test_a_second_without_reports_is_empty():
     merger = SecondsMerger(0.0)
     merger.join("a")
     assert [(second.start, second.end) for second in merger.due(2.0 + WAIT_S)] == [(0.0, 1.0), (1.0, 2.0)]
@@ -317,7 +313,7 @@ def test_a_second_without_reports_is_empty() -> None:
 # -- clocks
 
 
-def test_a_clock_of_the_same_machine_is_known_at_once() -> None:
+def test_a_clock_of_the_same_machine_is_known_at_once():
     offset = ClockOffset(anchor() + 5.0)
     assert offset.fixed
     assert offset.uncertainty_s == 0
@@ -328,9 +324,7 @@ def test_a_clock_of_the_same_machine_is_known_at_once() -> None:
     st.floats(-1000, 1000),
     st.lists(st.tuples(st.floats(0, 0.5), st.floats(0, 0.5)), min_size=1, max_size=20),
 )
-def test_a_clock_from_elsewhere_is_wrong_by_half_a_round_trip_at_most(
-    real: float, trips: list[tuple[float, float]]
-) -> None:
+def test_a_clock_from_elsewhere_is_wrong_by_half_a_round_trip_at_most(real, trips):
     offset = ClockOffset()
     assert offset.uncertainty_s == inf
     at = 1000.0
@@ -342,14 +336,14 @@ def test_a_clock_from_elsewhere_is_wrong_by_half_a_round_trip_at_most(
     assert abs(offset.seconds - real) <= offset.uncertainty_s + 1e-9
 
 
-def test_an_old_answer_counts_no_more() -> None:
+def test_an_old_answer_counts_no_more():
     offset = ClockOffset()
     offset.on_answer(0.0, 5.0, 0.001)
     offset.on_answer(100.0, 106.0, 100.2)
     assert abs(offset.seconds - 5.9) < 1e-9
 
 
-def test_many_writes_go_in_several_reports_and_none_ends_before_it_was_started() -> None:
+def test_many_writes_go_in_several_reports_and_none_ends_before_it_was_started():
     batch, many = WriteBatch(), messages.MOST_WRITES + 5
     for number in range(many):
         batch.started(float(number))

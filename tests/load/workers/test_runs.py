@@ -1,16 +1,12 @@
 """Runs of several processes: real workers, a real server, and what they say agrees with what reached it."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess
 import sys
 import time
 from collections import Counter
-from collections.abc import Iterator
 from math import inf
-from pathlib import Path
 
 import psutil
 import pytest
@@ -19,7 +15,6 @@ from confman_tui.cluster.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine, EngineBusyError
 from confman_tui.load.histogram import decode
 from confman_tui.load.run_model import SecondSample
-from confman_tui.load.second import SecondCounts
 from confman_tui.load.workers.launcher import Launcher
 from confman_tui.load.workers.merge import SecondsMerger
 from confman_tui.load.workers.plan import WaitProgress, WorkerError, WorkerPlan
@@ -35,7 +30,7 @@ TWO_LOCAL = WorkerPlan(2, token=TOKEN)
 
 
 @pytest.fixture(scope="module", autouse=True)
-def state(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+def state(tmp_path_factory):
     """The logs of these tests' workers go to a folder of their own."""
     folder = tmp_path_factory.mktemp("state")
     with pytest.MonkeyPatch.context() as patch:
@@ -46,24 +41,24 @@ def state(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 class WithWorkers:
     """An engine with two workers, and what it said of them."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.troubles: list[str] = []
         self.engine = Engine()
         self.engine.on_trouble = self.troubles.append
         self.engine.start()
         self.wait_for_workers()
 
-    def wait_for_workers(self) -> str:
+    def wait_for_workers(self):
         return self.engine.wait_for_workers(TWO_LOCAL, on_wait=lambda waiting: None).result(DEADLINE_S)
 
-    def workers(self) -> list[psutil.Process]:
+    def workers(self):
         return [
             child for child in psutil.Process().children() if "load.workers.local_worker" in " ".join(child.cmdline())
         ]
 
 
 @pytest.fixture(scope="module")
-def kept(state: Path) -> Iterator[WithWorkers]:
+def kept(state):
     made = WithWorkers()
     yield made
     assert made.engine.close(DEADLINE_S)
@@ -71,7 +66,7 @@ def kept(state: Path) -> Iterator[WithWorkers]:
 
 
 @pytest.fixture
-def workers(kept: WithWorkers) -> Iterator[WithWorkers]:
+def workers(kept):
     """An engine with its two workers, complete and with nothing said."""
     kept.wait_for_workers()
     kept.troubles.clear()
@@ -82,11 +77,11 @@ def workers(kept: WithWorkers) -> Iterator[WithWorkers]:
 
 
 @pytest.fixture
-def engine(workers: WithWorkers) -> Engine:
+def engine(workers):
     return workers.engine
 
 
-def test_samples_totals_files_writes_and_the_server_agree(workers: WithWorkers, server: Server, tmp_path: Path) -> None:
+def test_samples_totals_files_writes_and_the_server_agree(workers, server, tmp_path):
     engine = workers.engine
     server.seed(list(KEYS))
     engine.set_targets(server.url, (server.url,))
@@ -119,17 +114,17 @@ def test_samples_totals_files_writes_and_the_server_agree(workers: WithWorkers, 
     assert outcome.invalid == ""
 
 
-def test_the_masters_own_lag_is_not_the_loads(engine: Engine, server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_masters_own_lag_is_not_the_loads(engine, server, monkeypatch):
     """What holds the master's hub up delays the reports; requests do not wait for it."""
     server.seed(list(KEYS))
     engine.set_targets(server.url, (server.url,))
     add, lags, samples = SecondsMerger.add, set[float](), list[SecondSample]()
 
-    def reported(merger: SecondsMerger, worker: str, number: int, second: SecondCounts, *, last: bool = False) -> None:
+    def reported(merger, worker, number, second, *, last=False):
         lags.add(second.hub_lag_s)
         add(merger, worker, number, second, last=last)
 
-    def hold_up(sample: SecondSample) -> None:
+    def hold_up(sample):
         samples.append(sample)
         time.sleep(0.4)
 
@@ -139,9 +134,7 @@ def test_the_masters_own_lag_is_not_the_loads(engine: Engine, server: Server, mo
     assert {sample.hub_lag_s for sample in samples} <= lags, "each is what a worker reported"
 
 
-def test_workers_stay_for_the_next_run_and_the_warm_up_is_left_out(
-    workers: WithWorkers, server: Server, tmp_path: Path
-) -> None:
+def test_workers_stay_for_the_next_run_and_the_warm_up_is_left_out(workers, server, tmp_path):
     before = {process.pid for process in workers.workers()}
     workers.engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
@@ -157,7 +150,7 @@ def test_workers_stay_for_the_next_run_and_the_warm_up_is_left_out(
     assert {process.pid for process in workers.workers()} == before
 
 
-def test_readers_of_all_workers_are_spread_over_the_nodes(engine: Engine, server: Server) -> None:
+def test_readers_of_all_workers_are_spread_over_the_nodes(engine, server):
     with Server() as other, Server() as third:
         urls = (server.url, other.url, third.url)
         for one in (server, other, third):
@@ -172,9 +165,7 @@ def test_readers_of_all_workers_are_spread_over_the_nodes(engine: Engine, server
 
 @pytest.mark.heavy
 @pytest.mark.parametrize(("reads", "read", "written"), [(Reads.ENTRY, {0}, {0}), (Reads.FOLLOWERS, {0, 2}, {1})])
-def test_reads_of_all_workers_go_where_they_are_sent_to(
-    engine: Engine, server: Server, reads: Reads, read: set[int], written: set[int]
-) -> None:
+def test_reads_of_all_workers_go_where_they_are_sent_to(engine, server, reads, read, written):
     with Server() as leader, Server() as third:
         servers = (server, leader, third)
         urls = tuple(one.url for one in servers)
@@ -193,7 +184,7 @@ def test_reads_of_all_workers_go_where_they_are_sent_to(
         }
 
 
-def test_writers_move_to_a_new_leader_at_once(engine: Engine, server: Server) -> None:
+def test_writers_move_to_a_new_leader_at_once(engine, server):
     with Server() as other:
         engine.set_targets(server.url, (server.url, other.url))
         book = Book()
@@ -217,7 +208,7 @@ def test_writers_move_to_a_new_leader_at_once(engine: Engine, server: Server) ->
         assert outcome.per_node == {server.url: server.control()["put"], other.url: other.control()["put"]}
 
 
-def test_stopping_waits_for_what_is_in_flight_and_shows_it(engine: Engine, server: Server) -> None:
+def test_stopping_waits_for_what_is_in_flight_and_shows_it(engine, server):
     server.control(delay_s=0.9)
     engine.set_targets(server.url, (server.url,))
     future = engine.run(replace(plan(users=3, seconds=None), workers=2), on_sample=lambda _: None)
@@ -231,7 +222,7 @@ def test_stopping_waits_for_what_is_in_flight_and_shows_it(engine: Engine, serve
     assert not engine.health().running
 
 
-def test_the_number_of_users_changes_while_it_runs(engine: Engine, server: Server) -> None:
+def test_the_number_of_users_changes_while_it_runs(engine, server):
     engine.set_targets(server.url, (server.url,))
     future = engine.run(replace(plan(users=1, seconds=None, wait_s=(0.01, 0.01)), workers=2), on_sample=lambda _: None)
     for count in (6, 3):
@@ -243,7 +234,7 @@ def test_the_number_of_users_changes_while_it_runs(engine: Engine, server: Serve
     assert outcome.requests == server.control()["put"]
 
 
-def test_an_open_loop_is_one_schedule_over_all_workers(engine: Engine, server: Server) -> None:
+def test_an_open_loop_is_one_schedule_over_all_workers(engine, server):
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     book = Book()
@@ -267,7 +258,7 @@ def test_an_open_loop_is_one_schedule_over_all_workers(engine: Engine, server: S
         assert outcome.started - 0.1 < intended <= started + 1e-6 < ended
 
 
-def test_a_stall_shows_with_workers_too_even_if_one_has_no_user(engine: Engine, server: Server) -> None:
+def test_a_stall_shows_with_workers_too_even_if_one_has_no_user(engine, server):
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     half_us = 600_000
@@ -287,7 +278,7 @@ def test_a_stall_shows_with_workers_too_even_if_one_has_no_user(engine: Engine, 
     assert outcome.schedule_lag_s > half_us / 1e6
 
 
-def test_failures_are_reported_by_cause(engine: Engine, server: Server) -> None:
+def test_failures_are_reported_by_cause(engine, server):
     server.control(mode="no_leader")
     engine.set_targets(server.url, (server.url,))
     book = Book()
@@ -298,7 +289,7 @@ def test_failures_are_reported_by_cause(engine: Engine, server: Server) -> None:
 
 
 @pytest.mark.heavy
-def test_a_defect_of_a_worker_ends_the_run(engine: Engine, server: Server) -> None:
+def test_a_defect_of_a_worker_ends_the_run(engine, server):
     engine.set_targets(server.url, (server.url,))
     broken = replace(plan(), namespaces=(), workers=2)
     with pytest.raises(Exception, match=r"worker-\d: "):
@@ -308,7 +299,7 @@ def test_a_defect_of_a_worker_ends_the_run(engine: Engine, server: Server) -> No
 
 
 @pytest.mark.heavy
-def test_a_worker_that_dies_is_reported_at_once_and_the_others_go_on(workers: WithWorkers, server: Server) -> None:
+def test_a_worker_that_dies_is_reported_at_once_and_the_others_go_on(workers, server):
     workers.engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     future = workers.engine.run(
@@ -334,7 +325,7 @@ def test_a_worker_that_dies_is_reported_at_once_and_the_others_go_on(workers: Wi
 
 
 @pytest.mark.slow
-def test_a_worker_that_is_late_is_reported_and_what_it_did_still_counts(workers: WithWorkers, server: Server) -> None:
+def test_a_worker_that_is_late_is_reported_and_what_it_did_still_counts(workers, server):
     workers.engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     future = workers.engine.run(
@@ -356,7 +347,7 @@ def test_a_worker_that_is_late_is_reported_and_what_it_did_still_counts(workers:
     assert outcome.requests == sum(sample.ok + sample.failures for sample in samples) == server.control()["put"]
 
 
-def test_a_run_without_its_last_worker_ends(workers: WithWorkers, server: Server) -> None:
+def test_a_run_without_its_last_worker_ends(workers, server):
     workers.engine.set_targets(server.url, (server.url,))
     future = workers.engine.run(replace(plan(users=2, seconds=None), workers=2), on_sample=lambda _: None)
     wait_until(lambda: workers.engine.health().users == 2)
@@ -367,7 +358,7 @@ def test_a_run_without_its_last_worker_ends(workers: WithWorkers, server: Server
     assert outcome.invalid.endswith("(and 1 more)")
 
 
-def test_the_key_is_on_no_command_line_and_in_no_environment(workers: WithWorkers, state: Path) -> None:
+def test_the_key_is_on_no_command_line_and_in_no_environment(workers, state):
     for worker in workers.workers():
         assert API_KEY not in " ".join(worker.cmdline())
         assert API_KEY not in "".join(worker.environ().values())
@@ -379,7 +370,7 @@ def test_the_key_is_on_no_command_line_and_in_no_environment(workers: WithWorker
         assert TOKEN not in file.read_text()
 
 
-def test_only_one_thing_at_a_time(engine: Engine, server: Server) -> None:
+def test_only_one_thing_at_a_time(engine, server):
     engine.set_targets(server.url, (server.url,))
     future = engine.run(replace(plan(seconds=None), workers=2), on_sample=lambda _: None)
     wait_until(lambda: engine.health().running)
@@ -393,7 +384,7 @@ def test_only_one_thing_at_a_time(engine: Engine, server: Server) -> None:
 
 
 @pytest.fixture
-def bare(state: Path) -> Iterator[Engine]:
+def bare(state):
     """An engine without workers."""
     engine = Engine()
     engine.start()
@@ -402,7 +393,7 @@ def bare(state: Path) -> Iterator[Engine]:
 
 
 @pytest.mark.heavy
-def test_logs_go_away_when_all_was_well(bare: Engine, server: Server, state: Path) -> None:
+def test_logs_go_away_when_all_was_well(bare, server, state):
     bare.set_targets(server.url, (server.url,))
     assert run(bare, replace(plan(users=1, seconds=0.2), workers=1)).requests > 0
     mine = [folder for folder in state.iterdir() if folder.name.startswith(f"workers-{os.getpid()}-")]
@@ -411,9 +402,7 @@ def test_logs_go_away_when_all_was_well(bare: Engine, server: Server, state: Pat
     assert len([folder for folder in mine if folder.exists()]) == len(mine) - 1
 
 
-def test_a_worker_that_cannot_start_is_reported_in_a_sentence(
-    bare: Engine, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
+def test_a_worker_that_cannot_start_is_reported_in_a_sentence(bare, monkeypatch, tmp_path):
     (tmp_path / "gevent.py").write_text("raise ImportError('this installation is broken')\n")
     monkeypatch.setenv("PYTHONPATH", str(tmp_path))
     said = r"^worker-\d can't be started: it ended with code 1: ImportError: this installation is broken$"
@@ -422,7 +411,7 @@ def test_a_worker_that_cannot_start_is_reported_in_a_sentence(
     assert not [child for child in psutil.Process().children() if child.status() == "zombie"]
 
 
-def test_workers_from_elsewhere_are_waited_for_visibly_and_not_for_ever(bare: Engine) -> None:
+def test_workers_from_elsewhere_are_waited_for_visibly_and_not_for_ever(bare):
     seen: list[WaitProgress] = []
     remote = WorkerPlan(0, remote=2, wait_s=0.4)
     with pytest.raises(WorkerError, match=r"0 of 2 workers from elsewhere joined at 127\.0\.0\.1:\d+ within 0\.4 s"):
@@ -436,7 +425,7 @@ def test_workers_from_elsewhere_are_waited_for_visibly_and_not_for_ever(bare: En
         waiting.result(DEADLINE_S)
 
 
-def test_an_address_that_cannot_be_listened_on_is_reported_in_a_sentence(bare: Engine, workers: WithWorkers) -> None:
+def test_an_address_that_cannot_be_listened_on_is_reported_in_a_sentence(bare, workers):
     port = int(workers.wait_for_workers().rpartition(":")[2])
     with pytest.raises(WorkerError, match=rf"can't be listened for on 127\.0\.0\.1:{port}: the port is taken"):
         bare.wait_for_workers(WorkerPlan(0, 1, ("127.0.0.1", port)), on_wait=lambda waiting: None).result(DEADLINE_S)
@@ -462,7 +451,7 @@ engine.run(endless, on_sample=lambda sample: print("sample", flush=True)).result
 
 
 @pytest.mark.parametrize("paused", [pytest.param(False, marks=pytest.mark.slow), True])
-def test_no_worker_survives_a_killed_master(server: Server, paused: bool) -> None:
+def test_no_worker_survives_a_killed_master(server, paused):
     master = subprocess.Popen([sys.executable, "-c", MASTER, server.url], stdout=subprocess.PIPE, text=True)
     try:
         assert master.stdout is not None
@@ -477,7 +466,7 @@ def test_no_worker_survives_a_killed_master(server: Server, paused: bool) -> Non
     wait_until(lambda: not any(worker.is_running() and worker.status() != "zombie" for worker in workers))
 
 
-def test_logs_of_programs_that_are_gone_are_swept(state: Path) -> None:
+def test_logs_of_programs_that_are_gone_are_swept(state):
     gone = state / "workers-999999999-1"
     gone.mkdir(parents=True)
     (gone / "worker-1.log").write_text("left\n")
@@ -493,9 +482,7 @@ def test_logs_of_programs_that_are_gone_are_swept(state: Path) -> None:
 
 
 @pytest.mark.heavy
-def test_a_worker_from_elsewhere_gives_its_times_on_the_masters_clock(
-    bare: Engine, server: Server, tmp_path: Path
-) -> None:
+def test_a_worker_from_elsewhere_gives_its_times_on_the_masters_clock(bare, server, tmp_path):
     """Its own clock is an hour wrong."""
     wrong = tmp_path / "sitecustomize.py"
     wrong.write_text("import time\nright = time.time\ntime.time = lambda: right() + 3600\n")
@@ -528,7 +515,7 @@ def test_a_worker_from_elsewhere_gives_its_times_on_the_masters_clock(
 
 
 @pytest.mark.slow
-def test_requests_that_never_end_are_cut_off_and_counted(workers: WithWorkers, server: Server, tmp_path: Path) -> None:
+def test_requests_that_never_end_are_cut_off_and_counted(workers, server, tmp_path):
     server.control(mode="drip")
     workers.engine.set_targets(server.url, (server.url,))
     book = Book()
@@ -545,7 +532,7 @@ def test_requests_that_never_end_are_cut_off_and_counted(workers: WithWorkers, s
 
 
 @pytest.mark.heavy
-def test_how_long_a_request_may_take_is_the_plans_in_workers_too(engine: Engine, server: Server) -> None:
+def test_how_long_a_request_may_take_is_the_plans_in_workers_too(engine, server):
     server.control(delays_s=[2.3])
     engine.set_targets(server.url, (server.url,))
     patient = replace(plan(users=2, seconds=0.2), workers=2, request_timeout_s=60.0)

@@ -1,10 +1,7 @@
 """The two sockets with something in between: what is changed, repeated or sent back does not arrive."""
 
-from __future__ import annotations
-
 import socket
 import threading
-from collections.abc import Callable
 from contextlib import ExitStack
 
 import gevent
@@ -27,7 +24,7 @@ HEARTBEAT = {"state": "ready", "current_cpu_usage": 1.0, "current_memory_usage":
 class Between:
     """Passes on what a worker and its master send each other, and keeps what the worker sent."""
 
-    def __init__(self, port: int) -> None:
+    def __init__(self, port):
         self._master = port
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.port: int = self._listener.getsockname()[1]
@@ -36,14 +33,14 @@ class Between:
         self.to_master: socket.socket | None = None
         threading.Thread(target=self._accept, daemon=True).start()
 
-    def _accept(self) -> None:
+    def _accept(self):
         worker, _address = self._listener.accept()
         self.to_master = socket.create_connection(("127.0.0.1", self._master))
         threading.Thread(target=self._pass, args=(self.to_master, worker, self.answered), daemon=True).start()
         self._pass(worker, self.to_master, self.sent)
 
     @staticmethod
-    def _pass(source: socket.socket, sink: socket.socket, kept: list[bytes]) -> None:
+    def _pass(source, sink, kept):
         try:
             while data := source.recv(65536):
                 kept.append(data)
@@ -51,7 +48,7 @@ class Between:
         except OSError:
             pass
 
-    def close(self) -> None:
+    def close(self):
         self._listener.close()
         if self.to_master is not None:
             self.to_master.close()
@@ -60,7 +57,7 @@ class Between:
 class Receiver:
     """A master's socket that keeps what it receives."""
 
-    def __init__(self, host: str = "127.0.0.1", token: str = TOKEN) -> None:
+    def __init__(self, host="127.0.0.1", token=TOKEN):
         self.joined = True
         """Whether who sends a message has joined."""
         self.refused = 0
@@ -71,54 +68,54 @@ class Receiver:
         )
         self._reader = gevent.spawn(self._read)
 
-    def _on_refused(self) -> None:
+    def _on_refused(self):
         self.refused += 1
 
-    def _read(self) -> None:
+    def _read(self):
         while True:
             client_id, message = self.socket.recv_from_client()
             self.messages.append((client_id, message.type))
 
-    def pause(self) -> None:
+    def pause(self):
         """Read no more."""
         self._reader.kill()
 
-    def go_on(self) -> None:
+    def go_on(self):
         self._reader = gevent.spawn(self._read)
 
-    def wait(self, condition: Callable[[], bool]) -> None:
+    def wait(self, condition):
         with gevent.Timeout(DEADLINE_S):
             while not condition():
                 gevent.sleep(0.01)
 
-    def close(self) -> None:
+    def close(self):
         self._reader.kill()
         self.socket.close(linger=0)
 
 
-def beat(worker: WorkerSocket, sender: str = "worker") -> None:
+def beat(worker, sender="worker"):
     worker.send(Message("heartbeat", HEARTBEAT, sender))  # type: ignore[no-untyped-call]
 
 
-def again(between: Between) -> bytes:
+def again(between):
     return between.sent[-1]
 
 
-def changed(between: Between) -> bytes:
+def changed(between):
     """The last message with one bit of its content another."""
     last = bytearray(between.sent[-1])
     last[-1] ^= 1
     return bytes(last)
 
 
-def back(between: Between) -> bytes:
+def back(between):
     """The master's own last message."""
     return between.answered[-1]
 
 
 @pytest.mark.parametrize("forged", [again, changed, back])
-def test_repeated_changed_or_reflected_messages_do_not_arrive(forged: Callable[[Between], bytes]) -> None:
-    def work() -> None:
+def test_repeated_changed_or_reflected_messages_do_not_arrive(forged):
+    def work():
         master = Receiver()
         between = Between(master.socket.port)
         worker = WorkerSocket("127.0.0.1", between.port, "worker", TOKEN, lambda: None)
@@ -141,14 +138,14 @@ def test_repeated_changed_or_reflected_messages_do_not_arrive(forged: Callable[[
     on_a_hub(work)
 
 
-def close(worker: WorkerSocket) -> None:
+def close(worker):
     context = worker.socket.context
     worker.close(linger=0)
     context.term()
 
 
-def test_a_whole_conversation_repeated_is_turned_away() -> None:
-    def work() -> None:
+def test_a_whole_conversation_repeated_is_turned_away():
+    def work():
         master = Receiver()
         between = Between(master.socket.port)
         worker = WorkerSocket("127.0.0.1", between.port, "worker", TOKEN, lambda: None)
@@ -168,8 +165,8 @@ def test_a_whole_conversation_repeated_is_turned_away() -> None:
     on_a_hub(work)
 
 
-def test_a_message_counts_for_the_connection_that_it_came_from_and_has_one_part_of_bounded_size() -> None:
-    def work() -> None:
+def test_a_message_counts_for_the_connection_that_it_came_from_and_has_one_part_of_bounded_size():
+    def work():
         master = Receiver()
         worker = WorkerSocket("127.0.0.1", master.socket.port, "worker", TOKEN, lambda: None)
         raw: zmq.Socket[bytes] = worker.socket
@@ -191,17 +188,17 @@ def test_a_message_counts_for_the_connection_that_it_came_from_and_has_one_part_
     on_a_hub(work)
 
 
-def arrived_again(worker: WorkerSocket, master: Receiver) -> bool:
+def arrived_again(worker, master):
     beat(worker)
     gevent.sleep(0.05)
     return len(master.messages) > 1
 
 
-def test_a_fake_master_receives_nothing() -> None:
+def test_a_fake_master_receives_nothing():
     """Without the token it can't answer the worker, which notices that it was refused."""
     turned_away = threading.Event()
 
-    def work() -> None:
+    def work():
         other = Receiver(token="f" * 16 + TOKEN[:16])
         worker = WorkerSocket("127.0.0.1", other.socket.port, "worker", TOKEN, turned_away.set)
         try:
@@ -220,7 +217,7 @@ def test_a_fake_master_receives_nothing() -> None:
     wait_for(turned_away.is_set)
 
 
-def send_large(worker: WorkerSocket, part: bytes, parts: int) -> None:
+def send_large(worker, part, parts):
     """One message of ``parts`` parts. For the receiver, it ends only with the last one; libzmq sends nothing of it
     until then."""
     for _part in range(parts):
@@ -232,10 +229,10 @@ LARGEST = MOST_FROM_WORKER - 33
 """Bytes of a message; CURVE adds the rest."""
 
 
-def test_a_connection_is_charged_for_the_bytes_that_arrived() -> None:
+def test_a_connection_is_charged_for_the_bytes_that_arrived():
     """Else the sum of small errors would hold up an honest worker some day."""
 
-    def work() -> None:
+    def work():
         master = Receiver()
         worker = WorkerSocket("127.0.0.1", master.socket.port, "worker", TOKEN, lambda: None)
         sizes = (0, 1, 70_000, *range(215, 230), LARGEST)
@@ -251,10 +248,10 @@ def test_a_connection_is_charged_for_the_bytes_that_arrived() -> None:
     on_a_hub(work)
 
 
-def test_messages_of_the_largest_size_all_arrive_however_late_they_are_read(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_messages_of_the_largest_size_all_arrive_however_late_they_are_read(monkeypatch):
     count = 12
 
-    def work() -> None:
+    def work():
         master = Receiver()
         workers = [WorkerSocket("127.0.0.1", master.socket.port, f"worker-{n}", TOKEN, lambda: None) for n in (1, 2)]
         try:
@@ -285,8 +282,8 @@ def test_messages_of_the_largest_size_all_arrive_however_late_they_are_read(monk
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("part", [0, 20, 100_000])
-def test_a_message_of_endless_parts_only_costs_its_sender_the_connection(part: int) -> None:
-    def work() -> None:
+def test_a_message_of_endless_parts_only_costs_its_sender_the_connection(part):
+    def work():
         master = Receiver()
         bad, worker = (
             WorkerSocket("127.0.0.1", master.socket.port, name, TOKEN, lambda: None) for name in ("bad", "worker")
@@ -315,8 +312,8 @@ def test_a_message_of_endless_parts_only_costs_its_sender_the_connection(part: i
     on_a_hub(work)
 
 
-def test_many_connections_with_the_token_share_one_limit_before_they_join() -> None:
-    def work() -> None:
+def test_many_connections_with_the_token_share_one_limit_before_they_join():
+    def work():
         master = Receiver()
         master.joined = False
         many = [WorkerSocket("127.0.0.1", master.socket.port, f"bad-{n}", TOKEN, lambda: None) for n in range(8)]
@@ -336,8 +333,8 @@ def test_many_connections_with_the_token_share_one_limit_before_they_join() -> N
     on_a_hub(work)
 
 
-def test_connections_without_the_token_are_bounded_and_workers_still_join() -> None:
-    def work() -> None:
+def test_connections_without_the_token_are_bounded_and_workers_still_join():
+    def work():
         master = Receiver()
         with ExitStack() as stack:
             stack.callback(master.close)
@@ -356,8 +353,8 @@ def test_connections_without_the_token_are_bounded_and_workers_still_join() -> N
     on_a_hub(work)
 
 
-def test_the_last_message_arrives_even_if_either_side_ends_at_once() -> None:
-    def work() -> None:
+def test_the_last_message_arrives_even_if_either_side_ends_at_once():
+    def work():
         master = Receiver()
         worker = WorkerSocket("127.0.0.1", master.socket.port, "worker", TOKEN, lambda: None)
         try:
@@ -382,7 +379,7 @@ def test_the_last_message_arrives_even_if_either_side_ends_at_once() -> None:
     on_a_hub(work)
 
 
-def _no_ipv6() -> bool:
+def _no_ipv6():
     try:
         socket.create_server(("::1", 0), family=socket.AF_INET6).close()
     except OSError:
@@ -399,8 +396,8 @@ def _no_ipv6() -> bool:
         pytest.param("::1", ("::1",), marks=pytest.mark.skipif(_no_ipv6(), reason="no IPv6 here")),
     ],
 )
-def test_a_master_listens_at_the_given_address(host: str, names: tuple[str, ...]) -> None:
-    def work() -> None:
+def test_a_master_listens_at_the_given_address(host, names):
+    def work():
         master = Receiver(host)
         try:
             for number, name in enumerate(names, 1):

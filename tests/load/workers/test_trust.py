@@ -1,13 +1,8 @@
 """A worker looks at the nodes' certificates before it takes a plan, and says what does not fit."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
-import ssl
 import threading
-from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
@@ -28,11 +23,11 @@ TOKEN = "00112233445566778899aabbccddeeff"
 
 
 @contextlib.contextmanager
-def shown(context: ssl.SSLContext | None) -> Iterator[str]:
+def shown(context):
     """A node that does nothing but show a certificate; None: it speaks no TLS. Gives its URL."""
     listener = socket.create_server(("127.0.0.1", 0))
 
-    def serve() -> None:
+    def serve():
         while True:
             try:
                 connection, _address = listener.accept()
@@ -54,13 +49,13 @@ def shown(context: ssl.SSLContext | None) -> Iterator[str]:
         listener.close()
 
 
-def asked(nodes: list[str], options: TlsOptions) -> str:
+def asked(nodes, options):
     said: list[str] = []
     on_a_hub(lambda: said.append(untrusted(nodes, options)))
     return said[0]
 
 
-def test_untrusted_nodes_are_named_and_unreachable_ones_are_not(tmp_path: Path) -> None:
+def test_untrusted_nodes_are_named_and_unreachable_ones_are_not(tmp_path):
     authority, other = Authority(tmp_path), Authority(tmp_path, "other")
     trusting = TlsOptions(str(authority.file))
     with (
@@ -83,7 +78,7 @@ def test_untrusted_nodes_are_named_and_unreachable_ones_are_not(tmp_path: Path) 
             asked([good], TlsOptions(str(tmp_path / "nowhere.pem")))
 
 
-def test_a_worker_without_the_ca_takes_no_plan_and_both_sides_say_why(tmp_path: Path) -> None:
+def test_a_worker_without_the_ca_takes_no_plan_and_both_sides_say_why(tmp_path):
     authority = Authority(tmp_path)
     engine = Engine()
     engine.start()

@@ -1,25 +1,20 @@
 """``confman-tui compare``: which runs it takes, what it prints, its exit codes."""
 
-from __future__ import annotations
-
 import json
 import shutil
-from pathlib import Path
-from typing import Any
 
 import pytest
 
 from confman_tui.cli import main
-from confman_tui.results.store.run_store import StoredRun
 from tests.support.compared_runs import figures_of, keep, keep_drill, rounds_of
 from tests.support.result_samples import START
 
 
-def compare(folder: Path, *words: str) -> int:
+def compare(folder, *words):
     return main(["compare", *words, "--output-dir", str(folder)])
 
 
-def kept(folder: Path, name: str, seeds: range, label: str = "", **how: Any) -> list[StoredRun]:
+def kept(folder, name, seeds, label="", **how):
     return [
         keep(folder, f"2026-11-24T13.30.{seed:02}-{name}", figures_of(seed, **how), label=label, started=START + seed)
         for seed in seeds
@@ -27,14 +22,14 @@ def kept(folder: Path, name: str, seeds: range, label: str = "", **how: Any) -> 
 
 
 @pytest.fixture
-def labelled(tmp_path: Path) -> Path:
+def labelled(tmp_path):
     """Five runs before and five after, whose tail is longer."""
     kept(tmp_path, "write-10u-small", range(5), "before the fix")
     kept(tmp_path, "write-10u-small", range(10, 15), "after", tail=1.3)
     return tmp_path
 
 
-def test_by_label_as_text(labelled: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_by_label_as_text(labelled, capsys):
     assert compare(labelled, "before the fix..after") == 0
     out, err = capsys.readouterr()
     assert err == ""
@@ -47,7 +42,7 @@ def test_by_label_as_text(labelled: Path, capsys: pytest.CaptureFixture[str]) ->
     assert capsys.readouterr().out == out
 
 
-def test_fail_on_worse(labelled: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_fail_on_worse(labelled, capsys):
     assert compare(labelled, "before the fix..after", "--fail-on", "worse") == 8
     assert "worse: write-10u: p99" in capsys.readouterr().err
     assert compare(labelled, "after..before the fix", "--fail-on", "worse") == 0
@@ -57,7 +52,7 @@ def test_fail_on_worse(labelled: Path, capsys: pytest.CaptureFixture[str]) -> No
     assert compare(labelled, "before the fix..after", "--fail-on", "better") == 2
 
 
-def test_as_json(labelled: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_as_json(labelled, capsys):
     assert compare(labelled, "before the fix..after", "--json") == 0
     document = json.loads(capsys.readouterr().out)
     (found,) = document["comparisons"]
@@ -73,7 +68,7 @@ def test_as_json(labelled: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert len(p99["old_values"]) == 5
 
 
-def test_as_markdown_in_which_labels_are_no_markup(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_as_markdown_in_which_labels_are_no_markup(tmp_path, capsys):
     kept(tmp_path, "a", range(2), "<script>|*x*")
     kept(tmp_path, "b", range(3, 5), "after")
     assert compare(tmp_path, "<script>|*x*..after", "--markdown") == 0
@@ -85,7 +80,7 @@ def test_as_markdown_in_which_labels_are_no_markup(tmp_path: Path, capsys: pytes
     assert compare(tmp_path, "<script>|*x*..after", "--markdown", "--json") == 2
 
 
-def test_not_comparable_and_anyway(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_not_comparable_and_anyway(tmp_path, capsys):
     keep(tmp_path, "one", figures_of(1))
     keep(tmp_path, "two", figures_of(2), users=50)
     assert compare(tmp_path, "one", "two") == 2
@@ -97,9 +92,7 @@ def test_not_comparable_and_anyway(tmp_path: Path, capsys: pytest.CaptureFixture
         assert "users: 10 against 50" in capsys.readouterr().out
 
 
-def test_a_label_of_several_scenarios_compares_each_with_its_like(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_label_of_several_scenarios_compares_each_with_its_like(tmp_path, capsys):
     read = {"scenario": "read-10u", "of_scenario": "read-10u"}
     for label, tail in (("old", 1.0), ("new", 1.5)):
         kept(tmp_path, f"{label}-write", range(5) if label == "old" else range(10, 15), label, tail=tail)
@@ -113,7 +106,7 @@ def test_a_label_of_several_scenarios_compares_each_with_its_like(
     assert "mixed-10u" in err
 
 
-def test_repeats_and_steps_stand_for_all_of_them(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_repeats_and_steps_stand_for_all_of_them(tmp_path, capsys):
     for name, seed in (("old", 0), ("new", 20)):
         for number in range(1, 5):
             group = {"group": f"{name}-1", "repeat": number, "repeats": 4, "started": START + seed + number}
@@ -147,7 +140,7 @@ def test_repeats_and_steps_stand_for_all_of_them(tmp_path: Path, capsys: pytest.
     ],
     ids=lambda value: " ".join(value) if isinstance(value, tuple) else "",
 )
-def test_wrong_input(tmp_path: Path, words: tuple[str, ...], said: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_wrong_input(tmp_path, words, said, capsys):
     keep(tmp_path, "one", figures_of(1))
     keep(tmp_path, "two", figures_of(2))
     keep_drill(tmp_path, "the-drill", rounds_of(1))
@@ -158,7 +151,7 @@ def test_wrong_input(tmp_path: Path, words: tuple[str, ...], said: str, capsys: 
     assert said in err
 
 
-def test_copied_and_broken_runs_are_left_out_and_named(labelled: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_copied_and_broken_runs_are_left_out_and_named(labelled, capsys):
     runs = sorted((labelled / "runs").iterdir())
     for run in runs:
         shutil.copytree(run, f"{run} (copy)")
@@ -177,7 +170,7 @@ def test_copied_and_broken_runs_are_left_out_and_named(labelled: Path, capsys: p
     assert f"{runs[2].name} (copy) is a copy of another run" in err
 
 
-def test_a_damaged_file_is_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_damaged_file_is_named(tmp_path, capsys):
     run = keep(tmp_path, "one", figures_of(1))
     keep(tmp_path, "two", figures_of(2))
     run.path("summary.json").write_text("{")

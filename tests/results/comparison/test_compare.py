@@ -1,11 +1,7 @@
 """Kept runs against each other: what is pooled, what is comparable, what is said."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
-from pathlib import Path
-from typing import Any
 
 import msgspec
 import pytest
@@ -15,7 +11,7 @@ from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import UsageError
 from confman_tui.load.histogram import LatencyCounts, encode
 from confman_tui.results.comparison.compare import compare_runs
-from confman_tui.results.comparison.model import NotComparableError, RunComparison, Verdict
+from confman_tui.results.comparison.model import NotComparableError, Verdict
 from confman_tui.results.comparison.table import comparison_text
 from confman_tui.results.comparison.words import summary
 from confman_tui.results.statistics.repeats import combined
@@ -25,18 +21,18 @@ from tests.support.compared_runs import MACHINE, figures_of, keep, keep_drill, r
 from tests.support.result_samples import NODES, START, election, outcome
 
 
-def runs(folder: Path, name: str, seeds: range, manifest: dict[str, Any] | None = None, **how: Any) -> list[StoredRun]:
+def runs(folder, name, seeds, manifest=None, **how):
     return [
         keep(folder, f"{name}-{seed}", figures_of(seed, **how), **{"started": START + seed, **(manifest or {})})
         for seed in seeds
     ]
 
 
-def verdicts(comparison: RunComparison) -> dict[str, str]:
+def verdicts(comparison):
     return {one.metric.name: str(one.verdict) for one in comparison.metrics}
 
 
-def test_five_runs_a_side_with_a_longer_tail(tmp_path: Path) -> None:
+def test_five_runs_a_side_with_a_longer_tail(tmp_path):
     found = compare_runs(runs(tmp_path, "old", range(5)), runs(tmp_path, "new", range(10, 15), tail=1.2))
     judged = verdicts(found)
     assert (judged["p50_us"], judged["rps"], judged["failed"]) == ("no difference shown",) * 3
@@ -57,13 +53,13 @@ def test_five_runs_a_side_with_a_longer_tail(tmp_path: Path) -> None:
     assert "the median shows no difference, the tail does" in summary(found)
 
 
-def test_the_other_way_round_it_is_better(tmp_path: Path) -> None:
+def test_the_other_way_round_it_is_better(tmp_path):
     found = compare_runs(runs(tmp_path, "old", range(5), slower=1.3), runs(tmp_path, "new", range(10, 15)))
     assert {verdicts(found)[name] for name in ("rps", "p50_us", "p99_us")} == {"better"}
     assert not found.is_worse
 
 
-def test_two_runs_say_by_how_much_and_that_they_are_too_few(tmp_path: Path) -> None:
+def test_two_runs_say_by_how_much_and_that_they_are_too_few(tmp_path):
     found = compare_runs(runs(tmp_path, "old", range(1)), runs(tmp_path, "new", range(1, 2), slower=1.5))
     assert set(verdicts(found).values()) == {"too few runs to say"}
     assert "1 run against 1 run: most changes can't be distinguished from chance" in found.notes[0]
@@ -71,8 +67,8 @@ def test_two_runs_say_by_how_much_and_that_they_are_too_few(tmp_path: Path) -> N
     assert comparison_text([found]).count("too few runs") == 1
 
 
-def test_repeats_of_one_run_are_as_many_values(tmp_path: Path) -> None:
-    def repeated(seeds: range, **how: Any) -> Any:
+def test_repeats_of_one_run_are_as_many_values(tmp_path):
+    def repeated(seeds, **how):
         whole = None
         for number, seed in enumerate(seeds):
             one = figures_of(seed, **how)
@@ -109,7 +105,7 @@ def test_repeats_of_one_run_are_as_many_values(tmp_path: Path) -> None:
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_runs_that_are_not_comparable(tmp_path: Path, changes: dict[str, Any], said: str) -> None:
+def test_runs_that_are_not_comparable(tmp_path, changes, said):
     here = {"reads": "all", "cluster": Cluster(nodes=NODES, demo=True, server_version="1")}
     old = keep(tmp_path, "old", figures_of(1), **here)
     new = keep(tmp_path, "new", figures_of(2), **{**here, **changes})
@@ -123,21 +119,21 @@ def test_runs_that_are_not_comparable(tmp_path: Path, changes: dict[str, Any], s
 
 
 @pytest.mark.parametrize(("entries", "comparable"), [(1199, True), (1201, False), (840, True), (830, False)])
-def test_entries_may_differ_by_20_per_cent(tmp_path: Path, entries: int, comparable: bool) -> None:
+def test_entries_may_differ_by_20_per_cent(tmp_path, entries, comparable):
     old = keep(tmp_path, "old", figures_of(1))
     new = keep(tmp_path, "new", figures_of(2, entries_before=entries))
     found = compare_runs([old], [new], anyway=True)
     assert found.not_comparable == (() if comparable else (f"entries before: 1,000 against {entries:,}",))
 
 
-def test_the_runs_of_one_side_must_agree_too(tmp_path: Path) -> None:
+def test_the_runs_of_one_side_must_agree_too(tmp_path):
     old = runs(tmp_path, "old", range(2))
     new = [*runs(tmp_path, "new", range(3, 4)), *runs(tmp_path, "odd", range(4, 5), {"users": 20})]
     with pytest.raises(NotComparableError, match="users: 10 against 10 and 20"):
         compare_runs(old, new)
 
 
-def test_unknown_properties_count_as_equal_and_lesser_differences_are_notes(tmp_path: Path) -> None:
+def test_unknown_properties_count_as_equal_and_lesser_differences_are_notes(tmp_path):
     old = keep(tmp_path, "old", figures_of(1))
     new = keep(
         *(tmp_path, "new", figures_of(2)),
@@ -153,7 +149,7 @@ def test_unknown_properties_count_as_equal_and_lesser_differences_are_notes(tmp_
     assert any("15.0 against 30.0 s" in note for note in notes)
 
 
-def test_reasons_against_the_figures_are_stated(tmp_path: Path) -> None:
+def test_reasons_against_the_figures_are_stated(tmp_path):
     lost = Verification(acknowledged=10, checked=10, lost=2, nodes=3, nodes_read=3)
     old = runs(tmp_path, "old", range(5))
     cut = figures_of(20, verification=lost)
@@ -167,8 +163,8 @@ def test_reasons_against_the_figures_are_stated(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-def test_reads_and_writes_apart_where_there_are_both(tmp_path: Path) -> None:
-    def mixed(seed: int, slower: int) -> Any:
+def test_reads_and_writes_apart_where_there_are_both(tmp_path):
+    def mixed(seed, slower):
         reads, writes = LatencyCounts(), LatencyCounts()
         reads.add(Counter({1000 + 10 * seed + i: 1 for i in range(1200)}))
         writes.add(Counter({slower * (9000 + 10 * seed + i): 1 for i in range(300)}))
@@ -190,7 +186,7 @@ def test_reads_and_writes_apart_where_there_are_both(tmp_path: Path) -> None:
     assert "writes_p999_us" not in judged
 
 
-def test_a_percentile_that_is_the_maximum_is_left_out(tmp_path: Path) -> None:
+def test_a_percentile_that_is_the_maximum_is_left_out(tmp_path):
     few = [figures_of(seed) for seed in range(2)]
     few = [replace(one, outcome=replace(one.outcome, requests=90, writes_ok=90)) for one in few]
     found = compare_runs([keep(tmp_path, "old", few[0])], [keep(tmp_path, "new", few[1])])
@@ -198,8 +194,8 @@ def test_a_percentile_that_is_the_maximum_is_left_out(tmp_path: Path) -> None:
     assert "left out: p99, p99.9: of so few requests that is the maximum" in found.notes
 
 
-def test_elections_of_runs(tmp_path: Path) -> None:
-    def with_election(seed: int, by: float, kind: FaultKind = FaultKind.KILL) -> Any:
+def test_elections_of_runs(tmp_path):
+    def with_election(seed, by, kind=FaultKind.KILL):
         one = election(without_writes_s=by + seed / 100, first_write_s=by + seed / 90)
         assert one.fault is not None
         return figures_of(seed, elections=(replace(one, fault=replace(one.fault, kind=kind)),))
@@ -215,7 +211,7 @@ def test_elections_of_runs(tmp_path: Path) -> None:
     assert "the elections are of different faults (kill against pause): not compared" in paused.notes
 
 
-def test_drills_round_by_round(tmp_path: Path) -> None:
+def test_drills_round_by_round(tmp_path):
     old = keep_drill(tmp_path, "old", rounds_of(1))
     new = keep_drill(tmp_path, "new", rounds_of(2, slower=1.5))
     found = compare_runs([old], [new])
@@ -230,7 +226,7 @@ def test_drills_round_by_round(tmp_path: Path) -> None:
         compare_runs([old], [paused])
 
 
-def test_runs_that_can_not_be_compared(tmp_path: Path) -> None:
+def test_runs_that_can_not_be_compared(tmp_path):
     run, drill = keep(tmp_path, "run", figures_of(1)), keep_drill(tmp_path, "drill", rounds_of(1))
     series = StoredRun(msgspec.structs.replace(run.manifest, id="series", kind="series"), tmp_path)
     for old, new, said in (
@@ -246,7 +242,7 @@ def test_runs_that_can_not_be_compared(tmp_path: Path) -> None:
         compare_runs([run], [keep(tmp_path, "other")])
 
 
-def test_a_verdict_for_each_of_the_figures(tmp_path: Path) -> None:
+def test_a_verdict_for_each_of_the_figures(tmp_path):
     found = compare_runs(runs(tmp_path, "old", range(5)), runs(tmp_path, "new", range(10, 15)))
     assert found.of(Verdict.NO_DIFFERENCE) == found.metrics
     assert all(one.old is not None and one.new is not None and one.p is not None for one in found.metrics)

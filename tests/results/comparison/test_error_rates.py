@@ -4,17 +4,14 @@ Simulated, with fixed seeds; each pair has five runs a side and all the metrics 
 figures spread by 3 % (coefficient of variation) or more.
 """
 
-from __future__ import annotations
-
 import math
 import random
-from collections.abc import Callable
 
 import pytest
 
 from confman_tui.results.comparison.judging import judged
 from confman_tui.results.comparison.metrics import ELECTIONS, FAILED, OF_ALL, OF_READS, OF_WRITES, THROUGHPUT
-from confman_tui.results.comparison.model import Metric, MetricComparison, Verdict
+from confman_tui.results.comparison.model import Verdict
 
 PAIRS = 200
 RUNS = 5
@@ -22,21 +19,18 @@ CV = 0.03
 ONE_KIND = (THROUGHPUT, *OF_ALL, FAILED, *ELECTIONS)
 MIXED = (THROUGHPUT, *OF_READS, *OF_WRITES, FAILED, *ELECTIONS)
 
-Draw = Callable[[random.Random, tuple[Metric, ...]], dict[str, float | None]]
-"""The figures of one run."""
 
-
-def independent(chance: random.Random, metrics: tuple[Metric, ...]) -> dict[str, float | None]:
+def independent(chance, metrics):
     """Each metric by itself, which is the hardest case: the most can differ by chance."""
     return {metric.name: 100 * chance.gauss(1, CV) for metric in metrics}
 
 
-def wider(chance: random.Random, metrics: tuple[Metric, ...]) -> dict[str, float | None]:
+def wider(chance, metrics):
     """The same with 10 %, where the 5 % that a tail must change keep nothing away."""
     return {metric.name: 100 * chance.gauss(1, 0.10) for metric in metrics}
 
 
-def like_real_runs(chance: random.Random, metrics: tuple[Metric, ...]) -> dict[str, float | None]:
+def like_real_runs(chance, metrics):
     """What the metrics of one run have in common, tails that spread wider and lopsided, failures that are mostly none,
     and elections in two of three runs."""
     run = chance.gauss(0, CV)
@@ -51,9 +45,7 @@ def like_real_runs(chance: random.Random, metrics: tuple[Metric, ...]) -> dict[s
     return figures
 
 
-def pair(
-    chance: random.Random, draw: Draw, metrics: tuple[Metric, ...], worse: str = "", by: float = 1.0
-) -> tuple[MetricComparison, ...]:
+def pair(chance, draw, metrics, worse="", by=1.0):
     old = [draw(chance, metrics) for _ in range(RUNS)]
     new = [draw(chance, metrics) for _ in range(RUNS)]
     for row in new:
@@ -62,7 +54,7 @@ def pair(
     return judged(metrics, old, new)
 
 
-def most_of(pairs: int, rate: float) -> int:
+def most_of(pairs, rate):
     """The most errors to expect at this rate, in 95 of 100 cases (binomial)."""
     below, count = 0.0, -1
     while below < 0.95:
@@ -81,9 +73,7 @@ def most_of(pairs: int, rate: float) -> int:
         pytest.param(wider, ONE_KIND, id="10 %", marks=pytest.mark.slow),
     ],
 )
-def test_of_200_equal_pairs_no_more_than_5_per_cent_are_called_different(
-    draw: Draw, metrics: tuple[Metric, ...]
-) -> None:
+def test_of_200_equal_pairs_no_more_than_5_per_cent_are_called_different(draw, metrics):
     chance = random.Random(16)
     called = sum(
         any(one.verdict in (Verdict.BETTER, Verdict.WORSE) for one in pair(chance, draw, metrics)) for _ in range(PAIRS)
@@ -96,7 +86,7 @@ def test_of_200_equal_pairs_no_more_than_5_per_cent_are_called_different(
     "metrics",
     [pytest.param(ONE_KIND, id="one kind"), pytest.param(MIXED, id="mixed", marks=pytest.mark.slow)],
 )
-def test_of_200_pairs_with_a_p99_10_per_cent_higher_90_per_cent_are_found(metrics: tuple[Metric, ...]) -> None:
+def test_of_200_pairs_with_a_p99_10_per_cent_higher_90_per_cent_are_found(metrics):
     chance = random.Random(17)
     name = next(metric.name for metric in metrics if metric.name.endswith("p99_us"))
     found = others = 0
@@ -109,13 +99,13 @@ def test_of_200_pairs_with_a_p99_10_per_cent_higher_90_per_cent_are_found(metric
     assert others <= most_of(PAIRS, 0.05)
 
 
-def test_a_constant_median_and_a_growing_tail_are_distinguished() -> None:
+def test_a_constant_median_and_a_growing_tail_are_distinguished():
     compared = {one.metric.name: one for one in pair(random.Random(3), independent, ONE_KIND, "p99_us", 1.2)}
     assert compared["p99_us"].verdict is Verdict.WORSE
     assert compared["p50_us"].verdict is Verdict.NO_DIFFERENCE
 
 
-def test_three_runs_a_side_only_suffice_for_means() -> None:
+def test_three_runs_a_side_only_suffice_for_means():
     chance = random.Random(4)
     old = [independent(chance, ONE_KIND) for _ in range(3)]
     new = [{name: (value or 0.0) * 0.7 for name, value in independent(chance, ONE_KIND).items()} for _ in range(3)]
@@ -129,14 +119,14 @@ def test_three_runs_a_side_only_suffice_for_means() -> None:
     assert called <= most_of(PAIRS, 0.05)
 
 
-def test_one_run_a_side_says_nothing() -> None:
+def test_one_run_a_side_says_nothing():
     chance = random.Random(5)
     compared = judged(ONE_KIND, [independent(chance, ONE_KIND)], [independent(chance, ONE_KIND)])
     assert {one.verdict for one in compared} == {Verdict.TOO_FEW}
     assert all(one.change is not None for one in compared)
 
 
-def test_no_interval_says_that_a_figure_falls_below_zero() -> None:
+def test_no_interval_says_that_a_figure_falls_below_zero():
     old = [{"p99_us": value} for value in (10.0, 40.0, 12.0, 90.0)]
     new = [{"p99_us": value} for value in (9.0, 11.0, 70.0, 8.0)]
     (found,) = judged((OF_ALL[3],), old, new)
@@ -146,7 +136,7 @@ def test_no_interval_says_that_a_figure_falls_below_zero() -> None:
     assert found.change_low == -1.0
 
 
-def test_nearly_equal_is_not_marked_however_certain() -> None:
+def test_nearly_equal_is_not_marked_however_certain():
     old = [{"rps": 200.0 + i * 0.001, "p99_us": 100.0 + i * 0.01} for i in range(5)]
     new = [{"rps": 199.0 + i * 0.001, "p99_us": 104.0 + i * 0.01} for i in range(5)]
     metrics = (THROUGHPUT, OF_ALL[3])

@@ -6,15 +6,13 @@ import csv
 import io
 import re
 from collections.abc import Callable
-from pathlib import Path
-from typing import Any
 
 import pytest
 
 from confman_tui.results.files.csv_tables import read_table
 from confman_tui.results.files.locust_stats import read_stats
 from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.files.timeline_rows import Timeline, read_timeline
+from confman_tui.results.files.timeline_rows import read_timeline
 from tests.support.report_runs import timeline
 
 STATS = """Type,Name,Request Count,Failure Count,Max Response Time,Requests/s,50%,99%,99.9%
@@ -24,7 +22,7 @@ PUT,/config/[key] PUT,111,11,15.25,55.5,2,12,15
 """
 
 
-def _rewritten(text: str, separator: str = ",", change: Callable[[str], str] = str, quoting: Any = 0) -> str:
+def _rewritten(text, separator=",", change=str, quoting=0):
     """Every cell changed, with another separator."""
     out = io.StringIO()
     writer = csv.writer(out, delimiter=separator, quoting=quoting, lineterminator="\n")
@@ -32,7 +30,7 @@ def _rewritten(text: str, separator: str = ",", change: Callable[[str], str] = s
     return out.getvalue()
 
 
-def _european(cell: str) -> str:
+def _european(cell):
     """Where the comma is the decimal mark, and the point groups digits."""
     if not re.fullmatch(r"\d+(\.\d+)?", cell):
         return cell
@@ -53,7 +51,7 @@ SAVED: dict[str, Callable[[str], bytes]] = {
 
 
 @pytest.mark.parametrize("how", SAVED)
-def test_statistics_of_locust_are_read_however_they_were_saved(tmp_path: Path, how: str) -> None:
+def test_statistics_of_locust_are_read_however_they_were_saved(tmp_path, how):
     path = tmp_path / "small-mixed-10u_stats.csv"
     path.write_bytes(SAVED[how](STATS))
     outcome = read_stats(path, "small", "mixed-10u").outcome
@@ -63,11 +61,11 @@ def test_statistics_of_locust_are_read_however_they_were_saved(tmp_path: Path, h
 
 
 @pytest.mark.parametrize("how", SAVED)
-def test_a_timeline_is_read_however_it_was_saved(tmp_path: Path, how: str) -> None:
+def test_a_timeline_is_read_however_it_was_saved(tmp_path, how):
     path = tmp_path / "timeline.csv"
     timeline(path, seconds=25)
 
-    def read() -> Timeline:
+    def read():
         return read_timeline(path)
 
     before = read()
@@ -87,12 +85,12 @@ def test_a_timeline_is_read_however_it_was_saved(tmp_path: Path, how: str) -> No
         ('a,b\n"' + "x" * 200_000 + '",1\n', "is no CSV table: field larger than field limit"),
     ],
 )
-def test_what_is_unclear_is_refused_with_its_place(text: str, why: str) -> None:
+def test_what_is_unclear_is_refused_with_its_place(text, why):
     with pytest.raises(ValueError, match=re.escape(why)):
         list(read_table(text.encode(), ("a", "b")))
 
 
-def test_the_other_numbers_tell_the_decimal_mark() -> None:
+def test_the_other_numbers_tell_the_decimal_mark():
     (first, second) = read_table(b"a;b\n1.234;0,5\n-1.234.567,25;7,0\n", ("a", "b"))
     assert first == {"a": "1234", "b": "0.5"}
     assert second == {"a": "-1234567.25", "b": "7"}
@@ -106,7 +104,7 @@ def test_the_other_numbers_tell_the_decimal_mark() -> None:
         ("1504", "many", "has 'many' in the column Request Count, which is no number of Locust's"),
     ],
 )
-def test_other_statistics_are_left_out_with_the_reason(tmp_path: Path, before: str, after: str, why: str) -> None:
+def test_other_statistics_are_left_out_with_the_reason(tmp_path, before, after, why):
     path = tmp_path / "small-mixed-10u_stats.csv"
     path.write_text(STATS.replace(before, after, 1))
     with pytest.raises(ResultsError) as refused:

@@ -1,16 +1,13 @@
 """Elections and lost writes as CSV."""
 
-from __future__ import annotations
-
 import csv
-from pathlib import Path
 
 from confman_tui.cluster.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.results.files.election_files import election_document, write_elections, write_lost, write_verdict
 from tests.support import result_samples
 
 
-def test_a_later_run_leaves_no_lost_keys_nor_elections_of_the_earlier_one(tmp_path: Path) -> None:
+def test_a_later_run_leaves_no_lost_keys_nor_elections_of_the_earlier_one(tmp_path):
     bad = Verification(acknowledged=1, checked=1, lost=1, broken=(BrokenKey("a/b", Breach.LOST),))
     write_lost(tmp_path, "small", "write-1u", bad)
     write_elections(tmp_path, "small", "write-1u", [result_samples.election()])
@@ -20,7 +17,7 @@ def test_a_later_run_leaves_no_lost_keys_nor_elections_of_the_earlier_one(tmp_pa
     assert len(path.read_text().splitlines()) == 1
 
 
-def test_elections_in_rows(tmp_path: Path) -> None:
+def test_elections_in_rows(tmp_path):
     path = write_elections(
         tmp_path, "small", "write-1u", [result_samples.election(), result_samples.election(fault=None, agree_s=None)]
     )
@@ -31,13 +28,13 @@ def test_elections_in_rows(tmp_path: Path) -> None:
     assert row["stalled"] == "False"
 
 
-def test_a_stall_is_no_election_in_a_row_either() -> None:
+def test_a_stall_is_no_election_in_a_row_either():
     stall = result_samples.election(new_leader=result_samples.NODES[0], term_before=1, term_after=1)
     assert election_document(stall)["stalled"] is True
     assert election_document(result_samples.election(new_leader=None, term_after=None))["stalled"] is False
 
 
-def test_the_verdict_is_a_row_with_the_nodes_that_were_read(tmp_path: Path) -> None:
+def test_the_verdict_is_a_row_with_the_nodes_that_were_read(tmp_path):
     few = Verification(
         acknowledged=393, checked=393, nodes_read=1, nodes=3, unproven=393, note="1 of 3 nodes were read"
     )

@@ -1,7 +1,5 @@
 """What a full disk, a read-only folder or a kill leaves behind."""
 
-from __future__ import annotations
-
 import errno
 import os
 import resource
@@ -30,19 +28,19 @@ from confman_tui.results.files.timeline_csv import TimelineWriter
 from tests.support import result_samples
 
 
-def _dead_pid() -> int:
+def _dead_pid():
     process = subprocess.Popen([sys.executable, "-c", ""])
     process.wait()
     return process.pid
 
 
-def _write(path: Path, text: str) -> Path:
+def _write(path, text):
     with replacing(path) as stream:
         stream.write(text)
     return path
 
 
-def test_a_link_leads_on_to_the_file_that_is_written(tmp_path: Path) -> None:
+def test_a_link_leads_on_to_the_file_that_is_written(tmp_path):
     real, link = tmp_path / "folder" / "report.html", tmp_path / "link.html"
     real.parent.mkdir()
     link.symlink_to(real)
@@ -53,7 +51,7 @@ def test_a_link_leads_on_to_the_file_that_is_written(tmp_path: Path) -> None:
     assert sorted(tmp_path.rglob("*")) == [real.parent, real, link]
 
 
-def test_a_pipe_a_device_and_the_own_output_are_written_to(tmp_path: Path) -> None:
+def test_a_pipe_a_device_and_the_own_output_are_written_to(tmp_path):
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)
     reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
@@ -77,13 +75,13 @@ def test_a_pipe_a_device_and_the_own_output_are_written_to(tmp_path: Path) -> No
     assert log.read_text() == "earlier, report, said\n"
 
 
-def test_the_folder_is_made_and_left_empty(tmp_path: Path) -> None:
+def test_the_folder_is_made_and_left_empty(tmp_path):
     folder = tmp_path / "a" / "b"
     check_writable(folder)
     assert list(folder.iterdir()) == []
 
 
-def test_a_file_in_the_folders_place(tmp_path: Path) -> None:
+def test_a_file_in_the_folders_place(tmp_path):
     file = tmp_path / "results"
     file.write_text("kept")
     for folder in (file, file / "below"):
@@ -93,7 +91,7 @@ def test_a_file_in_the_folders_place(tmp_path: Path) -> None:
     assert file.read_text() == "kept"
 
 
-def test_a_folder_that_can_not_be_written(tmp_path: Path) -> None:
+def test_a_folder_that_can_not_be_written(tmp_path):
     """/proc refuses files even to root, as a read-only mount does."""
     with pytest.raises(ResultsError, match="--output-dir: results can't be written to /proc/self"):
         check_writable(Path("/proc/self"))
@@ -102,7 +100,7 @@ def test_a_folder_that_can_not_be_written(tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() == 0, reason="permissions don't bind root")
-def test_a_read_only_folder(tmp_path: Path) -> None:
+def test_a_read_only_folder(tmp_path):
     tmp_path.chmod(0o500)
     try:
         with pytest.raises(ResultsError, match="permission denied"):
@@ -112,7 +110,7 @@ def test_a_read_only_folder(tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
-def test_a_read_only_folder_as_another_user() -> None:
+def test_a_read_only_folder_as_another_user():
     """The same where the tests run as root: a child process gives up root's rights."""
     code = (
         "import os, sys; from pathlib import Path\n"
@@ -127,13 +125,13 @@ def test_a_read_only_folder_as_another_user() -> None:
     assert done.stdout == f"--output-dir: results can't be written to {folder}: permission denied\n"
 
 
-def test_full_disk_in_words() -> None:
+def test_full_disk_in_words():
     assert os_error_text(OSError(errno.ENOSPC, "No space left on device")) == "the disk is full"
     assert os_error_text(OSError(errno.EROFS, "Read-only file system")) == "the file system is read-only"
     assert os_error_text(OSError(errno.EIO, "Input/output error")) == "input/output error"
 
 
-def test_a_disk_that_fills_up_keeps_the_earlier_file(tmp_path: Path) -> None:
+def test_a_disk_that_fills_up_keeps_the_earlier_file(tmp_path):
     """A real limit of the kernel on the size of files (EFBIG) stands for a full disk: the write fails half-way."""
     path = _write(tmp_path / "small-write-1u_summary.json", "earlier")
     before = resource.getrlimit(resource.RLIMIT_FSIZE)
@@ -149,7 +147,7 @@ def test_a_disk_that_fills_up_keeps_the_earlier_file(tmp_path: Path) -> None:
     assert [entry.name for entry in tmp_path.iterdir()] == [path.name]
 
 
-def test_a_kill_while_writing_keeps_the_earlier_file_and_the_next_start_sweeps(tmp_path: Path) -> None:
+def test_a_kill_while_writing_keeps_the_earlier_file_and_the_next_start_sweeps(tmp_path):
     path = _write(tmp_path / "small-write-1u_summary.json", "earlier")
     code = (
         "import os, signal, sys; from pathlib import Path\n"
@@ -166,7 +164,7 @@ def test_a_kill_while_writing_keeps_the_earlier_file_and_the_next_start_sweeps(t
     assert [entry.name for entry in tmp_path.iterdir()] == [path.name]
 
 
-def test_the_sweep_leaves_what_lives_and_what_is_not_ours(tmp_path: Path) -> None:
+def test_the_sweep_leaves_what_lives_and_what_is_not_ours(tmp_path):
     mine, dead = os.getpid(), _dead_pid()
     for name in (f".a.json.{mine}.part", ".a.json.x.part", ".part", "a.part", f".a.json.{dead}.part"):
         (tmp_path / name).write_text("")
@@ -183,7 +181,7 @@ def test_the_sweep_leaves_what_lives_and_what_is_not_ours(tmp_path: Path) -> Non
     }
 
 
-def test_results_can_be_read_by_others(tmp_path: Path) -> None:
+def test_results_can_be_read_by_others(tmp_path):
     mask = os.umask(0o022)
     try:
         path = _write(tmp_path / "a.json", "{}")
@@ -192,7 +190,7 @@ def test_results_can_be_read_by_others(tmp_path: Path) -> None:
     assert path.stat().st_mode & 0o777 == 0o644
 
 
-def test_a_reader_of_the_earlier_file_never_sees_half_of_both(tmp_path: Path) -> None:
+def test_a_reader_of_the_earlier_file_never_sees_half_of_both(tmp_path):
     path = _write(tmp_path / "a.json", "earlier")
     with path.open() as reading:
         _write(path, "new")
@@ -200,7 +198,7 @@ def test_a_reader_of_the_earlier_file_never_sees_half_of_both(tmp_path: Path) ->
     assert path.read_text() == "new"
 
 
-def test_staged_files_appear_when_they_are_complete(tmp_path: Path) -> None:
+def test_staged_files_appear_when_they_are_complete(tmp_path):
     final = path_of(tmp_path, "small", "write-1u", "stats.csv")
     final.write_text("earlier")
     with Staging(tmp_path) as staging:
@@ -214,7 +212,7 @@ def test_staged_files_appear_when_they_are_complete(tmp_path: Path) -> None:
     assert [entry.name for entry in tmp_path.iterdir()] == [final.name]
 
 
-def test_a_file_that_cannot_be_published_is_reported(tmp_path: Path) -> None:
+def test_a_file_that_cannot_be_published_is_reported(tmp_path):
     with Staging(tmp_path) as staging:
         staged = staging.folder / "small-a_stats.csv"
         staged.write_text("new")
@@ -223,14 +221,14 @@ def test_a_file_that_cannot_be_published_is_reported(tmp_path: Path) -> None:
             staging.publish([staged])
 
 
-def test_a_missing_file_is_removed_already(tmp_path: Path) -> None:
+def test_a_missing_file_is_removed_already(tmp_path):
     remove(tmp_path / "nothing")
     with pytest.raises(ResultsError, match="can't be removed"):
         remove(tmp_path)
 
 
-def test_an_error_of_another_kind_keeps_the_earlier_file(tmp_path: Path) -> None:
-    def interrupted(path: Path) -> None:
+def test_an_error_of_another_kind_keeps_the_earlier_file(tmp_path):
+    def interrupted(path):
         with replacing(path) as stream:
             stream.write("half")
             raise KeyError("defect")
@@ -242,7 +240,7 @@ def test_an_error_of_another_kind_keeps_the_earlier_file(tmp_path: Path) -> None
     assert [entry.name for entry in tmp_path.iterdir()] == ["a.json"]
 
 
-def test_every_file_of_a_scenario_without_the_key(tmp_path: Path) -> None:
+def test_every_file_of_a_scenario_without_the_key(tmp_path):
     """No API key in any file, wherever a text held it: settings, notes, error texts, marks."""
     secret = result_samples.SECRET
     hostile: dict[str, Any] = {

@@ -1,7 +1,5 @@
 """The keys of a scenario's document, which other programs read, and that all of it comes back."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path
@@ -23,7 +21,6 @@ from confman_tui.results.model import (
     Outage,
     RateChange,
     RunFault,
-    ScenarioResult,
     ThresholdResult,
     ThresholdState,
     Unit,
@@ -98,7 +95,7 @@ _KEYS = {
 """The keys of each object of a summary, by its path; lists are of the same object."""
 
 
-def _with_everything() -> ScenarioResult:
+def _with_everything():
     """A result in which every part of the model is there, and every figure survives rounding."""
     outcome = result_samples.outcome(
         uncorrected=Uncorrected(1_010, 1_500, 2_140, 5_160, 13_000, 23_000, 27_800, "SElTVB=="),
@@ -160,7 +157,7 @@ def _with_everything() -> ScenarioResult:
     )
 
 
-def test_every_key_stays_and_every_value_comes_back(tmp_path: Path) -> None:
+def test_every_key_stays_and_every_value_comes_back(tmp_path):
     """The model's fields may be renamed; the keys of the files may not."""
     saved = save_result(_with_everything(), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     file = Path(saved.files[-1])
@@ -178,7 +175,7 @@ def test_every_key_stays_and_every_value_comes_back(tmp_path: Path) -> None:
     assert (early.returns, early.node_metrics) == ((), ()), "as early versions wrote it"
 
 
-def test_a_verdict_of_an_early_version_is_read_with_its_keys() -> None:
+def test_a_verdict_of_an_early_version_is_read_with_its_keys():
     counts = dict.fromkeys(
         ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked"), 1
     )
@@ -191,7 +188,7 @@ def test_a_verdict_of_an_early_version_is_read_with_its_keys() -> None:
     assert (verification.judged, verification.failed, verification.nodes) == (True, True, 0)
 
 
-def test_elections_of_a_version_that_judged_no_causes_are_read_and_counted_by_none() -> None:
+def test_elections_of_a_version_that_judged_no_causes_are_read_and_counted_by_none():
     document = scenario_document(result_samples.result())
     assert document["election_causes"] is None
     for election in document["elections"]:

@@ -1,7 +1,5 @@
 """A result as JSON and back."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path
@@ -25,7 +23,7 @@ _ASKED = (
 )
 
 
-def test_a_scenario_has_the_names_that_were_agreed() -> None:
+def test_a_scenario_has_the_names_that_were_agreed():
     document = scenario_document(result_samples.result())
     assert tuple(name for name in document if name in _ASKED) == _ASKED
     assert document["rps"] == 88.0
@@ -42,14 +40,14 @@ def test_a_scenario_has_the_names_that_were_agreed() -> None:
     assert document["read_rps"] == 0.0
 
 
-def test_the_whole_document() -> None:
+def test_the_whole_document():
     document = json_document(result_samples.CLUSTER, "small", [result_samples.result()])
     assert list(document) == ["version", "cluster", "tier", "scenarios"]
     assert document["cluster"] == result_samples.CLUSTER
     assert json.loads(json.dumps(document, allow_nan=False)) == document
 
 
-def test_saved_results_are_read_back(tmp_path: Path) -> None:
+def test_saved_results_are_read_back(tmp_path):
     chosen = result_samples.settings_for(tmp_path, users="10")
     broken = BrokenKey("bench-small-000/key-a/b", Breach.LOST, {"http://n:1": "nothing"})
     lost = Verification(acknowledged=5, checked=5, lost=1, broken=(broken,), note="one lost")
@@ -96,7 +94,7 @@ def test_saved_results_are_read_back(tmp_path: Path) -> None:
         ("by_node.0.writes_failed", 10**6, "holds wrong values"),
     ],
 )
-def test_each_damage_has_its_sentence(tmp_path: Path, path: str, value: object, why: str) -> None:
+def test_each_damage_has_its_sentence(tmp_path, path, value, why):
     saved = save_result(result_samples.result(), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     file = Path(saved.files[-1])
     document = json.loads(file.read_text())
@@ -112,7 +110,7 @@ def test_each_damage_has_its_sentence(tmp_path: Path, path: str, value: object, 
 
 
 @pytest.mark.parametrize("name", ["lost", "phantom", "acknowledged", "checked"])
-def test_a_verdict_without_a_count_is_none(tmp_path: Path, name: str) -> None:
+def test_a_verdict_without_a_count_is_none(tmp_path, name):
     """A missing count must not pass for "none lost"."""
     saved = save_result(result_samples.result(), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     file = Path(saved.files[-1])
@@ -140,7 +138,7 @@ _JUNK = st.one_of(
     suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow], max_examples=300, deadline=None
 )
 @given(st.data())
-def test_any_damage_is_either_refused_or_harmless(tmp_path: Path, data: st.DataObject) -> None:
+def test_any_damage_is_either_refused_or_harmless(tmp_path, data):
     """A value replaced or removed anywhere: the file is named as wrong, or table and JSON can still be made."""
     folder = tmp_path / "damaged"
     folder.mkdir(exist_ok=True)
@@ -174,7 +172,7 @@ def test_any_damage_is_either_refused_or_harmless(tmp_path: Path, data: st.DataO
     assert str(path) in said
 
 
-def test_an_invalid_run_is_called_so_everywhere_and_after_reading_it_back(tmp_path: Path) -> None:
+def test_an_invalid_run_is_called_so_everywhere_and_after_reading_it_back(tmp_path):
     why = "worker-1 ended by signal 9"
     outcome = replace(result_samples.outcome(), invalid=why)
     note = f"INVALID: {why}"

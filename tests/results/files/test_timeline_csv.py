@@ -1,7 +1,5 @@
 """One row a second."""
 
-from __future__ import annotations
-
 import csv
 import signal
 import subprocess
@@ -26,12 +24,12 @@ _OPEN_LOOP = (
 )
 
 
-def _rows(path: Path) -> list[dict[str, str]]:
+def _rows(path):
     with path.open(newline="") as stream:
         return list(csv.DictReader(stream))
 
 
-def test_a_row_has_the_seconds_figures(tmp_path: Path) -> None:
+def test_a_row_has_the_seconds_figures(tmp_path):
     path = tmp_path / "small-write-10u_timeline.csv"
     writer = TimelineWriter(path, result_samples.NODES)
     fault = result_samples.election().fault
@@ -59,7 +57,7 @@ def test_a_row_has_the_seconds_figures(tmp_path: Path) -> None:
     assert {first[name] for name in _OPEN_LOOP} == {""}, "a closed loop has no schedule"
 
 
-def test_a_row_of_an_open_loop(tmp_path: Path) -> None:
+def test_a_row_of_an_open_loop(tmp_path):
     writer = TimelineWriter(tmp_path / "a_timeline.csv", result_samples.NODES)
     figures = {"uncorrected_p50_us": 900, "uncorrected_p99_us": 4_000, "uncorrected_max_us": 9_000}
     writer.row(
@@ -72,7 +70,7 @@ def test_a_row_of_an_open_loop(tmp_path: Path) -> None:
     assert row["marks"] == "rate 550/s"
 
 
-def test_a_row_has_what_nodes_reported_since_the_one_before(tmp_path: Path) -> None:
+def test_a_row_has_what_nodes_reported_since_the_one_before(tmp_path):
     writer = TimelineWriter(tmp_path / "a_timeline.csv", result_samples.NODES)
     quiet = result_samples.node_activity(heartbeats=Durations(), flushes=Durations(), to_candidate=2)
     metrics = dict(zip(result_samples.NODES, (result_samples.node_activity(), quiet), strict=False))
@@ -81,7 +79,7 @@ def test_a_row_has_what_nodes_reported_since_the_one_before(tmp_path: Path) -> N
     assert path is not None
     [row] = _rows(path)
 
-    def cells(port: int) -> list[str]:
+    def cells(port):
         names = ("heartbeat_ms", "heartbeat_max_ms", "flush_ms", "flush_max_ms", "to_candidate", "log_cut_bytes")
         return [row[f"{name} 127.0.0.1:{port}"] for name in names]
 
@@ -90,14 +88,14 @@ def test_a_row_has_what_nodes_reported_since_the_one_before(tmp_path: Path) -> N
     assert cells(6300) == [""] * 6
 
 
-def test_marks_of_windows() -> None:
+def test_marks_of_windows():
     assert window_mark(WriteWindow(10.0, 11.62, 0.1)) == "1.62 s without writes (± 0.10 s)"
     polled = WriteWindow(10.0, 12.0, 0.1, likely_s=1.9, from_poll=True)
     assert window_mark(polled) == "1.90 s without writes (± 0.10 s, from the last good poll)"
     assert window_mark(WriteWindow(10.0, None, 0.1)) == "still without writes (± 0.10 s)"
 
 
-def test_the_earlier_file_stays_until_the_new_one_is_complete(tmp_path: Path) -> None:
+def test_the_earlier_file_stays_until_the_new_one_is_complete(tmp_path):
     path = tmp_path / "a_timeline.csv"
     path.write_text("earlier")
     writer = TimelineWriter(path, result_samples.NODES)
@@ -110,7 +108,7 @@ def test_the_earlier_file_stays_until_the_new_one_is_complete(tmp_path: Path) ->
     assert [entry.name for entry in tmp_path.iterdir()] == [path.name]
 
 
-def test_a_discarded_timeline_leaves_the_earlier_one(tmp_path: Path) -> None:
+def test_a_discarded_timeline_leaves_the_earlier_one(tmp_path):
     path = tmp_path / "a_timeline.csv"
     path.write_text("earlier")
     writer = TimelineWriter(path, result_samples.NODES)
@@ -120,7 +118,7 @@ def test_a_discarded_timeline_leaves_the_earlier_one(tmp_path: Path) -> None:
     assert [entry.name for entry in tmp_path.iterdir()] == [path.name]
 
 
-def test_a_kill_keeps_both_the_earlier_file_and_the_rows_so_far(tmp_path: Path) -> None:
+def test_a_kill_keeps_both_the_earlier_file_and_the_rows_so_far(tmp_path):
     path = tmp_path / "a_timeline.csv"
     path.write_text("earlier")
     code = (
@@ -137,7 +135,7 @@ def test_a_kill_keeps_both_the_earlier_file_and_the_rows_so_far(tmp_path: Path) 
     assert len(_rows(tmp_path / "a_timeline.csv.part")) == 3
 
 
-def test_a_full_disk_ends_the_timeline_but_not_the_run(tmp_path: Path) -> None:
+def test_a_full_disk_ends_the_timeline_but_not_the_run(tmp_path):
     """/dev/full takes no byte, as a full disk."""
     path = tmp_path / "a_timeline.csv"
     path.write_text("earlier")
@@ -150,14 +148,14 @@ def test_a_full_disk_ends_the_timeline_but_not_the_run(tmp_path: Path) -> None:
     assert path.read_text() == "earlier"
 
 
-def test_a_missing_folder_ends_the_timeline_but_not_the_run(tmp_path: Path) -> None:
+def test_a_missing_folder_ends_the_timeline_but_not_the_run(tmp_path):
     writer = TimelineWriter(tmp_path / "gone" / "a_timeline.csv", result_samples.NODES)
     writer.row(result_samples.sample())
     assert "no such file or directory" in writer.trouble
     assert writer.close() is None
 
 
-def test_a_node_that_is_not_configured_adds_no_column(tmp_path: Path) -> None:
+def test_a_node_that_is_not_configured_adds_no_column(tmp_path):
     writer = TimelineWriter(tmp_path / "a.csv", result_samples.NODES[:1])
     writer.row(replace(result_samples.sample(), per_node={"http://elsewhere:1": 3}), result_samples.view())
     path = writer.close()

@@ -1,9 +1,5 @@
 """The timeline read back, whatever became of its file."""
 
-from __future__ import annotations
-
-from pathlib import Path
-
 import pytest
 
 from confman_tui.cluster.states import NodeState
@@ -14,7 +10,7 @@ from tests.support.report_runs import timeline
 from tests.support.result_samples import START
 
 
-def test_written_data_is_read_back(tmp_path: Path) -> None:
+def test_written_data_is_read_back(tmp_path):
     path = tmp_path / "timeline.csv"
     _, _, writes = timeline(path, seconds=40)
     held = read_timeline(path, START + 40.25)
@@ -32,7 +28,7 @@ def test_written_data_is_read_back(tmp_path: Path) -> None:
     assert held.nodes == ("127.0.0.1:6100", "127.0.0.1:6200", "127.0.0.1:6300")
 
 
-def test_damaged_and_unfinished_files_are_read_as_far_as_possible(tmp_path: Path) -> None:
+def test_damaged_and_unfinished_files_are_read_as_far_as_possible(tmp_path):
     path = tmp_path / "timeline.csv"
     timeline(path, seconds=20)
     whole = path.read_text(encoding="utf-8")
@@ -47,7 +43,7 @@ def test_damaged_and_unfinished_files_are_read_as_far_as_possible(tmp_path: Path
 
 
 @pytest.mark.parametrize("text", ["", "\0\0\0", "a,b\n1,2\n", "{}"])
-def test_another_file_is_refused(tmp_path: Path, text: str) -> None:
+def test_another_file_is_refused(tmp_path, text):
     path = tmp_path / "timeline.csv"
     path.write_text(text)
     with pytest.raises(ResultsError, match="is no timeline of confman-tui"):

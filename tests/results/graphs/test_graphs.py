@@ -1,7 +1,5 @@
 """What graphs show, whoever draws them."""
 
-from __future__ import annotations
-
 import math
 
 import pytest
@@ -9,7 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.core.percentiles import nearest_ranks
-from confman_tui.results.graphs.model import Axis, Graph
+from confman_tui.results.graphs.model import Axis
 from confman_tui.results.graphs.of_latency import PERCENTILES, histogram_graph, percentile_graph
 from confman_tui.results.graphs.of_series import series_graphs, value_label
 from confman_tui.results.latencies import Latencies
@@ -17,11 +15,11 @@ from confman_tui.results.model import Series, SeriesKind, SeriesPoint
 from tests.support import result_samples
 
 
-def lines(graph: Graph) -> dict[str, list[tuple[float, float]]]:
+def lines(graph):
     return {line.role: [one for one in line.points if one is not None] for line in graph.lines if line.name}
 
 
-def test_a_series_of_users_has_its_knee_in_both_graphs() -> None:
+def test_a_series_of_users_has_its_knee_in_both_graphs():
     rates, latencies = series_graphs(result_samples.user_series({1: 100, 10: 400, 50: 420}))
     assert lines(rates) == {"ok": [(1, 100), (10, 400), (50, 420)]}
     assert lines(latencies)["p99"] == [(1, 9), (10, 9), (50, 9)]
@@ -29,7 +27,7 @@ def test_a_series_of_users_has_its_knee_in_both_graphs() -> None:
     assert (rates.y.low, rates.y.high, latencies.y.log) == (0, 600, True)
 
 
-def test_sizes_are_on_a_logarithmic_axis_and_entries_have_a_slope() -> None:
+def test_sizes_are_on_a_logarithmic_axis_and_entries_have_a_slope():
     points = tuple(SeriesPoint(size, (result_samples.run(300),)) for size in (10, 1024, 102_400))
     sizes = Series(SeriesKind.PAYLOAD, ("read-10u",), "small", 5.0, (10, 1024, 102_400), points)
     axis = series_graphs(sizes)[0].x
@@ -41,7 +39,7 @@ def test_sizes_are_on_a_logarithmic_axis_and_entries_have_a_slope() -> None:
     assert lines(read)["fit"] == pytest.approx([(100, 2.06), (10_000, 8.0)], abs=0.01)
 
 
-def test_repeated_steps_show_how_certain_they_are() -> None:
+def test_repeated_steps_show_how_certain_they_are():
     points = tuple(SeriesPoint(users, (result_samples.repeated([100, 110, 90]),)) for users in (1, 2))
     graph = series_graphs(Series(SeriesKind.USERS, ("read-10u",), "small", 5.0, (1, 2), points))[0]
     [ranges] = [line.points for line in graph.lines if line.kind == "ranges"]
@@ -51,7 +49,7 @@ def test_repeated_steps_show_how_certain_they_are() -> None:
 
 @settings(deadline=None)
 @given(st.dictionaries(st.integers(1, 10_000_000), st.integers(1, 50), min_size=1, max_size=50))
-def test_latencies_are_the_programs_own_percentiles_and_shares(slots: dict[int, int]) -> None:
+def test_latencies_are_the_programs_own_percentiles_and_shares(slots):
     slots = dict(sorted(slots.items()))
     run = Latencies(slots, "run-0", "one")
     curve = percentile_graph([run])
@@ -69,7 +67,7 @@ def test_latencies_are_the_programs_own_percentiles_and_shares(slots: dict[int, 
     assert [mark.text for mark in bars.marks] == ["p50", "p95", "p99", "p99.9"]
 
 
-def test_without_a_request_there_is_no_graph() -> None:
+def test_without_a_request_there_is_no_graph():
     for text in ("", "damaged"):
         assert percentile_graph([Latencies.read(text)]) is None
         assert histogram_graph([Latencies.read(text)]) is None
@@ -77,7 +75,7 @@ def test_without_a_request_there_is_no_graph() -> None:
 
 
 @given(st.floats(1e-3, 1e9), st.integers(1, 12))
-def test_ticks_are_round_and_within_their_axis(highest: float, most: int) -> None:
+def test_ticks_are_round_and_within_their_axis(highest, most):
     for axis in (Axis.up_to(highest, most), Axis.around([highest / 7, highest])):
         ticks = [value for value, _ in axis.ticks(max(most, 2))]
         assert axis.low * 0.999 <= ticks[0] <= ticks[-1] <= axis.high * 1.001
@@ -96,5 +94,5 @@ def test_ticks_are_round_and_within_their_axis(highest: float, most: int) -> Non
         (SeriesKind.ENTRIES, 10_000, "10k"),
     ],
 )
-def test_values_on_an_axis(kind: SeriesKind, value: int, label: str) -> None:
+def test_values_on_an_axis(kind, value, label):
     assert value_label(kind, value) == label

@@ -1,19 +1,15 @@
 """A report in a real browser: it opens, nothing leaves it, its graphs are drawn and zoom together."""
 
-from __future__ import annotations
-
 import base64
 import os
 import re
-from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from confman_tui.results.reports.writing import write_report
 from confman_tui.results.store.run_store import RunStore
-from tests.support.chromium import Chromium, chromium, program
+from tests.support.chromium import chromium, program
 from tests.support.report_runs import keep
 
 pytestmark = [
@@ -25,14 +21,14 @@ PICTURES = os.environ.get("REPORT_PICTURES", "")
 
 
 @pytest.fixture(scope="module")
-def browser(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Chromium]:
+def browser(tmp_path_factory):
     with chromium(tmp_path_factory.mktemp("profile")) as opened:
         opened.size(1280, 900)
         yield opened
 
 
 @pytest.fixture(scope="module")
-def reports(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
+def reports(tmp_path_factory):
     folder = tmp_path_factory.mktemp("results")
     runs = [keep(folder, f"run-{number}", reads=False) for number in (1, 2)]
     hostile = keep(folder, "hostile", hostile=True)
@@ -44,7 +40,7 @@ def reports(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
     }
 
 
-def box(browser: Chromium, what: str, index: int = 0) -> dict[str, Any]:
+def box(browser, what, index=0):
     """Where an element is in the page."""
     found = browser.evaluate(
         f"(() => {{ const b = document.querySelectorAll({what!r})[{index}].getBoundingClientRect();"
@@ -54,13 +50,13 @@ def box(browser: Chromium, what: str, index: int = 0) -> dict[str, Any]:
     return found
 
 
-def leave(name: str, png: str) -> None:
+def leave(name, png):
     if PICTURES:
         (Path(PICTURES) / f"{name}.png").write_bytes(base64.b64decode(png))
 
 
 @pytest.mark.parametrize("name", ["one", "two", "hostile"])
-def test_it_opens_and_nothing_leaves_it(browser: Chromium, reports: dict[str, Path], name: str) -> None:
+def test_it_opens_and_nothing_leaves_it(browser, reports, name):
     browser.events.clear()
     browser.open(reports[name])
     assert set(browser.requests()) <= {reports[name].as_uri(), "data:,"}
@@ -73,7 +69,7 @@ def test_it_opens_and_nothing_leaves_it(browser: Chromium, reports: dict[str, Pa
 
 
 @pytest.mark.parametrize("scheme", ["light", "dark"])
-def test_its_graphs_are_drawn(browser: Chromium, reports: dict[str, Path], scheme: str) -> None:
+def test_its_graphs_are_drawn(browser, reports, scheme):
     browser.colour_scheme(scheme)
     browser.open(reports["one"])
     leave(scheme, browser.picture())
@@ -88,9 +84,7 @@ def test_its_graphs_are_drawn(browser: Chromium, reports: dict[str, Path], schem
     assert ground == {"light": "rgb(244, 246, 248)", "dark": "rgb(15, 19, 24)"}[scheme]
 
 
-def test_it_can_be_read_where_a_policy_forbids_its_style_and_script(
-    browser: Chromium, reports: dict[str, Path], tmp_path: Path
-) -> None:
+def test_it_can_be_read_where_a_policy_forbids_its_style_and_script(browser, reports, tmp_path):
     """Jenkins shows reports under such a policy."""
     strict = "default-src &#39;none&#39;; img-src &#39;self&#39;; style-src &#39;self&#39;;"
     page = re.sub(r'(Content-Security-Policy" content=")[^"]+', rf"\1{strict}", reports["one"].read_text())
@@ -105,7 +99,7 @@ def test_it_can_be_read_where_a_policy_forbids_its_style_and_script(
         assert black < 0.02
 
 
-def test_the_switch_turns_light_into_dark(browser: Chromium, reports: dict[str, Path]) -> None:
+def test_the_switch_turns_light_into_dark(browser, reports):
     browser.colour_scheme("light")
     browser.open(reports["two"])
     leave("two", browser.picture())
@@ -115,14 +109,14 @@ def test_the_switch_turns_light_into_dark(browser: Chromium, reports: dict[str, 
     assert browser.evaluate("getComputedStyle(document.body).backgroundColor") == "rgb(244, 246, 248)"
 
 
-def views(browser: Chromium) -> list[str]:
+def views(browser):
     """What each graph over time shows of its whole width."""
     found = browser.evaluate("[...document.querySelectorAll('svg.time .plot')].map(p => p.getAttribute('viewBox'))")
     assert isinstance(found, list)
     return [" ".join(str(view).split()[::2]) for view in found]
 
 
-def test_the_graphs_zoom_together(browser: Chromium, reports: dict[str, Path]) -> None:
+def test_the_graphs_zoom_together(browser, reports):
     browser.colour_scheme("light")
     browser.open(reports["one"])
     whole = views(browser)

@@ -1,11 +1,8 @@
 """``confman-tui report``: which runs, which format, where to; and every wrong input in one sentence."""
 
-from __future__ import annotations
-
 import os
 import stat
 from dataclasses import replace
-from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
 
@@ -16,7 +13,7 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ThresholdResult, ThresholdState, Unit
 from confman_tui.results.reports.commands import run_report
 from confman_tui.results.reports.writing import STEP_SUMMARY, reports_of_this_program
-from confman_tui.settings import Settings, resolve
+from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from tests.support import compared_runs
 from tests.support.compared_runs import keep_drill, rounds_of
@@ -25,28 +22,28 @@ from tests.support.result_samples import START
 
 
 @pytest.fixture(autouse=True)
-def no_ci(monkeypatch: pytest.MonkeyPatch) -> None:
+def no_ci(monkeypatch):
     monkeypatch.delenv(STEP_SUMMARY, raising=False)
 
 
-def settings_of(folder: Path, *words: str) -> Settings:
+def settings_of(folder, *words):
     parsed = parse(["report", "--output-dir", str(folder), *words])
     return resolve(parsed.command, parsed.flags, {}, words=parsed.words).settings
 
 
-def report(folder: Path, *words: str) -> str:
+def report(folder, *words):
     text, code = run_report(settings_of(folder, *words))
     assert code == 0
     return text
 
 
-def test_html_goes_into_the_runs_folder(tmp_path: Path) -> None:
+def test_html_goes_into_the_runs_folder(tmp_path):
     run = keep(tmp_path, "2026-11-24T13.30.09-write-10u-small")
     assert report(tmp_path, "2026-11-24") == f"report: {run.folder / 'report.html'}"
     assert "<title>confman-tui report: write-10u</title>" in (run.folder / "report.html").read_text(encoding="utf-8")
 
 
-def test_the_others_go_to_stdout_or_where_a_person_says(tmp_path: Path) -> None:
+def test_the_others_go_to_stdout_or_where_a_person_says(tmp_path):
     keep(tmp_path, "one")
     assert report(tmp_path, "one", "--format", "markdown").startswith("## write-10u")
     assert ElementTree.fromstring(report(tmp_path, "latest", "--format", "junit")).tag == "testsuites"
@@ -57,7 +54,7 @@ def test_the_others_go_to_stdout_or_where_a_person_says(tmp_path: Path) -> None:
     assert (tmp_path / "x.xml").read_text(encoding="utf-8").startswith("<?xml")
 
 
-def test_markdown_is_appended_to_the_jobs_summary(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_markdown_is_appended_to_the_jobs_summary(tmp_path, monkeypatch):
     keep(tmp_path, "one")
     summary = tmp_path / "summary.md"
     summary.write_text("earlier\n")
@@ -74,7 +71,7 @@ def test_markdown_is_appended_to_the_jobs_summary(tmp_path: Path, monkeypatch: p
         report(tmp_path, "one", "--format", "markdown")
 
 
-def test_several_are_compared(tmp_path: Path) -> None:
+def test_several_are_compared(tmp_path):
     for name in ("one", "two"):
         keep(tmp_path, name)
     text = report(tmp_path, "one", "two", "--format", "markdown")
@@ -85,7 +82,7 @@ def test_several_are_compared(tmp_path: Path) -> None:
     assert page.count('class="time-group"') == 2
 
 
-def test_runs_that_can_not_be_compared_are_reported(tmp_path: Path) -> None:
+def test_runs_that_can_not_be_compared_are_reported(tmp_path):
     keep(tmp_path, "one")
     keep_drill(tmp_path, "two", rounds_of(1, 3))
     text = report(tmp_path, "one", "two", "--format", "markdown")
@@ -93,7 +90,7 @@ def test_runs_that_can_not_be_compared_are_reported(tmp_path: Path) -> None:
     assert "### Rounds" in text
 
 
-def test_a_damaged_file_costs_its_own_part(tmp_path: Path) -> None:
+def test_a_damaged_file_costs_its_own_part(tmp_path):
     run = keep(tmp_path, "one")
     run.path("timeline.csv").write_bytes(b"\0" * 4096)
     text = report(tmp_path, "one", "--format", "markdown")
@@ -104,14 +101,14 @@ def test_a_damaged_file_costs_its_own_part(tmp_path: Path) -> None:
     assert "is broken" in text
 
 
-def test_of_a_newer_version_it_shows_what_it_can(tmp_path: Path) -> None:
+def test_of_a_newer_version_it_shows_what_it_can(tmp_path):
     keep(tmp_path, "one", schema_version=99)
     text = report(tmp_path, "one", "--format", "markdown")
     assert "A newer version of confman" in text
     assert "| p99 |" in text
 
 
-def test_a_run_that_was_killed_is_reported_as_far_as_it_went(tmp_path: Path) -> None:
+def test_a_run_that_was_killed_is_reported_as_far_as_it_went(tmp_path):
     run = keep(tmp_path, "one", complete=False)
     timeline = run.path("timeline.csv")
     timeline.rename(timeline.with_name(timeline.name + ".part"))
@@ -133,7 +130,7 @@ def test_a_run_that_was_killed_is_reported_as_far_as_it_went(tmp_path: Path) -> 
         (tuple(["run-1"] * 21), "takes at most 20 runs, not 21"),
     ],
 )
-def test_wrong_input(tmp_path: Path, words: tuple[str, ...], message: str) -> None:
+def test_wrong_input(tmp_path, words, message):
     for name in ("run-1", "run-2"):
         keep(tmp_path, name, seconds=5)
     with pytest.raises(UsageError, match=message) as caught:
@@ -141,7 +138,7 @@ def test_wrong_input(tmp_path: Path, words: tuple[str, ...], message: str) -> No
     assert "\n" not in str(caught.value)
 
 
-def test_the_flag_of_a_run_needs_one_without_a_screen() -> None:
+def test_the_flag_of_a_run_needs_one_without_a_screen():
     parsed = parse(["--headless", "--report", "html", "--report", "junit"])
     assert resolve(parsed.command, parsed.flags, {}).settings.reports == ("html", "junit")
     parsed = parse(["--report", "html"])
@@ -150,7 +147,7 @@ def test_the_flag_of_a_run_needs_one_without_a_screen() -> None:
 
 
 @pytest.mark.skipif(os.geteuid() == 0, reason="root may write everywhere")
-def test_a_read_only_folder_is_read(tmp_path: Path) -> None:
+def test_a_read_only_folder_is_read(tmp_path):
     run = keep(tmp_path, "one")
     run.folder.chmod(stat.S_IRUSR | stat.S_IXUSR)
     try:
@@ -161,7 +158,7 @@ def test_a_read_only_folder_is_read(tmp_path: Path) -> None:
         run.folder.chmod(stat.S_IRWXU)
 
 
-def test_a_program_reports_on_its_own_runs(tmp_path: Path) -> None:
+def test_a_program_reports_on_its_own_runs(tmp_path):
     mine: dict[str, Any] = {"writer_pid": os.getpid(), "started": START + 10}
     keep(tmp_path, "other", seconds=5, writer_pid=1)
     keep(tmp_path, "before", seconds=5, writer_pid=os.getpid(), started=START)
@@ -177,7 +174,7 @@ def test_a_program_reports_on_its_own_runs(tmp_path: Path) -> None:
     assert summary.read_text(encoding="utf-8").startswith("## write-10u")
 
 
-def test_the_report_on_a_repeated_run_has_the_earlier_ones(tmp_path: Path) -> None:
+def test_the_report_on_a_repeated_run_has_the_earlier_ones(tmp_path):
     broken = ThresholdResult("write.p(99)<50ms", ThresholdState.BROKEN, Unit.MICROSECONDS, 50_000, 110_400)
     held = replace(broken, state=ThresholdState.HELD, value=20_000)
     for number, threshold in enumerate((broken, held), 1):

@@ -1,7 +1,5 @@
 """A report as JUnit XML: a case per threshold and per verification."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from xml.etree import ElementTree
 
@@ -20,7 +18,7 @@ BROKEN = ThresholdResult("write.p(99)<50ms", ThresholdState.BROKEN, Unit.MICROSE
 UNKNOWN = ThresholdResult("read.p(99)<50ms", ThresholdState.UNKNOWN, Unit.MICROSECONDS, 50_000, None, "no reads")
 
 
-def cases(*runs: RunData) -> list[tuple[str, str, str, str]]:
+def cases(*runs):
     """(class, name, outcome, message) of each case."""
     found = []
     for case in ElementTree.fromstring(junit(runs)).iter("testcase"):
@@ -30,7 +28,7 @@ def cases(*runs: RunData) -> list[tuple[str, str, str, str]]:
     return found
 
 
-def test_a_case_per_threshold_and_per_verification() -> None:
+def test_a_case_per_threshold_and_per_verification():
     run = RunData("one", label="before", result=result(thresholds=(HELD, BROKEN, UNKNOWN)))
     found = cases(run)
     assert [(name, outcome) for _, name, outcome, _ in found] == [
@@ -56,17 +54,17 @@ def test_a_case_per_threshold_and_per_verification() -> None:
         (None, "skipped"),
     ],
 )
-def test_the_verdict_on_the_writes(verification: Verification | None, outcome: str) -> None:
+def test_the_verdict_on_the_writes(verification, outcome):
     assert [case[2] for case in cases(RunData("one", result=result(verification=verification)))] == [outcome]
 
 
-def test_texts_stay_texts() -> None:
+def test_texts_stay_texts():
     evil = replace(HELD, expression=f"{HOSTILE}\x1b\x00")
     (name, *_), *_ = [case[1:] for case in cases(RunData("one", label=HOSTILE, result=result(thresholds=(evil,))))]
     assert name == f"{HOSTILE}??"
 
 
-def test_drills_series_and_runs_that_were_cut_off() -> None:
+def test_drills_series_and_runs_that_were_cut_off():
     reasons = (ExitReason(EXIT_UNAVAILABLE, "round 1: 7.2 s without writes"),)
     drill = DrillEnded((), Verification(acknowledged=9, checked=9), "broken", reasons, (BROKEN,))
     found = cases(

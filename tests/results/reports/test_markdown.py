@@ -1,10 +1,7 @@
 """A report as Markdown: short enough for a CI's summary, and no text of a node is markup."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
@@ -19,7 +16,7 @@ from tests.support.report_runs import keep
 from tests.support.result_samples import election, result
 
 
-def test_a_run_in_short(tmp_path: Path) -> None:
+def test_a_run_in_short(tmp_path):
     text = markdown([report_of(data_of(keep(tmp_path, "one", label="before the fix")))])
     assert text.startswith("## write-10u (before the fix)\n\n**✅ passed: ")
     for words in ("| Without writes | ⚠️ **2.34 s** |", "| p99 |", "### Elections", "### Writes, read", "req/s"):
@@ -27,7 +24,7 @@ def test_a_run_in_short(tmp_path: Path) -> None:
     assert len(text.encode()) < 10_000
 
 
-def test_a_report_says_why_a_leader_was_replaced() -> None:
+def test_a_report_says_why_a_leader_was_replaced():
     late = election(fault=None, cause=ElectionCause.SPURIOUS, evidence="it answered all 12 polls")
     text = markdown([report_of(RunData("one", result=replace(result(), elections=(late,))))])
     assert "1 election (spurious)" in text
@@ -36,7 +33,7 @@ def test_a_report_says_why_a_leader_was_replaced() -> None:
 
 
 @pytest.mark.heavy
-def test_ten_thousand_elections_fit() -> None:
+def test_ten_thousand_elections_fit():
     many = replace(result(), elections=(election(),) * 10_000)
     text = markdown([report_of(RunData(f"run-{number}", result=many)) for number in range(8)])
     assert len(text.encode()) <= 64 * 1024 - 512 == MOST_BYTES
@@ -44,14 +41,14 @@ def test_ten_thousand_elections_fit() -> None:
 
 
 @pytest.mark.heavy
-def test_a_text_that_never_fits_is_cut_at_a_line() -> None:
+def test_a_text_that_never_fits_is_cut_at_a_line():
     evil = replace(result(), note="<" * 390)
     text = markdown([report_of(RunData(f"run-{number}", result=evil)) for number in range(200)])
     assert len(text.encode()) < 64 * 1024
     assert text.endswith("\n\nThe rest does not fit: `--format html` has it.\n")
 
 
-def test_the_texts_of_nodes_stay_texts(tmp_path: Path) -> None:
+def test_the_texts_of_nodes_stay_texts(tmp_path):
     text = markdown([report_of(data_of(keep(tmp_path, "one", hostile=True)))])
     assert "<script" not in text
     assert "<img" not in text
@@ -64,7 +61,7 @@ def test_the_texts_of_nodes_stay_texts(tmp_path: Path) -> None:
 
 @settings(deadline=None)
 @given(st.text())
-def test_nothing_is_markup(text: str) -> None:
+def test_nothing_is_markup(text):
     found = escaped(text)
     assert not re.search(r"[<>|`*_\[\]\\~@!{}$^]|://|www\.", found)
     assert not re.search(r"&(?!#\d+;)|#(?!\d+;)", found)

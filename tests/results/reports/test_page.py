@@ -1,13 +1,10 @@
 """The HTML page: one file that asks for nothing, whose texts are texts."""
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import b64decode
 from hashlib import sha256
 from html.parser import HTMLParser
-from pathlib import Path
 
 import pytest
 
@@ -30,7 +27,7 @@ ALLOWED = {
 class Elements(HTMLParser):
     """What a browser would make of the page."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         super().__init__()
         self.names: set[str] = set()
         self.attributes: set[str] = set()
@@ -40,7 +37,7 @@ class Elements(HTMLParser):
         self.policy = ""
         self._inside = ""
 
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
+    def handle_starttag(self, tag, attrs):
         self.names.add(tag)
         held = {name: value or "" for name, value in attrs}
         self.attributes |= held.keys()
@@ -49,36 +46,36 @@ class Elements(HTMLParser):
             self.policy = held["content"]
         self._inside = tag if tag == "style" or (tag == "script" and "type" not in held) else ""
 
-    def handle_data(self, data: str) -> None:
+    def handle_data(self, data):
         {"script": self.scripts, "style": self.styles}.get(self._inside, []).append(data)
 
-    def handle_endtag(self, tag: str) -> None:
+    def handle_endtag(self, tag):
         self._inside = ""
 
 
-def parsed(page: str) -> Elements:
+def parsed(page):
     found = Elements()
     found.feed(page)
     return found
 
 
 @pytest.fixture(scope="module")
-def minute(tmp_path_factory: pytest.TempPathFactory) -> str:
+def minute(tmp_path_factory):
     return html([report_of(data_of(keep(tmp_path_factory.mktemp("minute"), "one")))])
 
 
-def test_a_minute_is_small(minute: str) -> None:
+def test_a_minute_is_small(minute):
     assert len(minute.encode()) < 500 * 1024
 
 
-def test_the_most_important_stands_first(minute: str) -> None:
+def test_the_most_important_stands_first(minute):
     places = [minute.index(words) for words in ("passed", "writes lost", "Latency p99", "Without writes")]
     assert places == sorted(places)
     assert "2.34<small> s</small>" in minute
     assert minute.index("Writes lost") < minute.index("Throughput") < minute.index("What limits these figures")
 
 
-def test_it_asks_for_nothing(minute: str) -> None:
+def test_it_asks_for_nothing(minute):
     found = parsed(minute)
     assert found.names <= ALLOWED
     assert found.addresses == ["data:,"]
@@ -87,7 +84,7 @@ def test_it_asks_for_nothing(minute: str) -> None:
     assert set(re.findall(r"https?://[^\s<\"&;]+", minute)) <= {"http://www.w3.org/2000/svg"}
 
 
-def test_its_policy_allows_its_own_style_and_script_alone(minute: str) -> None:
+def test_its_policy_allows_its_own_style_and_script_alone(minute):
     found = parsed(minute)
     assert found.policy.startswith("default-src 'none'; ")
     assert "unsafe" not in found.policy
@@ -97,7 +94,7 @@ def test_its_policy_allows_its_own_style_and_script_alone(minute: str) -> None:
         assert len(texts) == 1
 
 
-def test_the_texts_of_nodes_stay_texts(tmp_path: Path) -> None:
+def test_the_texts_of_nodes_stay_texts(tmp_path):
     page = html([report_of(data_of(keep(tmp_path, "one", hostile=True)))])
     assert "<script>alert" not in page
     assert "<img" not in page
@@ -111,7 +108,7 @@ def test_the_texts_of_nodes_stay_texts(tmp_path: Path) -> None:
     assert any("<script>alert(1)" in mark for marks in json.loads(data[1])["marks"].values() for mark in marks)
 
 
-def test_thresholds_stand_above_the_graphs_the_broken_first() -> None:
+def test_thresholds_stand_above_the_graphs_the_broken_first():
     held = ThresholdResult("write.p(99)<200ms", ThresholdState.HELD, Unit.MICROSECONDS, 200_000, 110_400)
     broken = ThresholdResult("write.p(99)<50ms", ThresholdState.BROKEN, Unit.MICROSECONDS, 50_000, 110_400)
     page = html([report_of(RunData("one", result=result(thresholds=(held, broken))))])
@@ -121,7 +118,7 @@ def test_thresholds_stand_above_the_graphs_the_broken_first() -> None:
     assert places == sorted(places)
 
 
-def test_text_can_not_end_a_script_element() -> None:
+def test_text_can_not_end_a_script_element():
     found = parsed(html([report_of(RunData("one", result=result()))]))
     assert "</" not in found.scripts[0]
     assert "</" not in found.styles[0]
@@ -139,7 +136,7 @@ def test_text_can_not_end_a_script_element() -> None:
     ],
     ids=lambda data: data.id,
 )
-def test_any_part_of_a_run_makes_a_page(data: RunData) -> None:
+def test_any_part_of_a_run_makes_a_page(data):
     page = html([report_of(data)])
     assert parsed(page).names <= ALLOWED
     assert data.id in page

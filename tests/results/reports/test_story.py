@@ -1,7 +1,5 @@
 """What happened in a run: leaders, terms, stretches without writes, faults, by the timeline and the elections."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -11,20 +9,20 @@ from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.results.account import Account
 from confman_tui.results.cluster_events import ClusterChanged, ElectionMeasured, WindowClosed
 from confman_tui.results.files.timeline_rows import Timeline, read_timeline
-from confman_tui.results.reports.story import MOST_ROWS_DRAWN, Story, story_of
+from confman_tui.results.reports.story import MOST_ROWS_DRAWN, story_of
 from confman_tui.results.reports.time_pictures import over_time, throughput
 from tests.support.report_runs import the_election, timeline
 from tests.support.result_samples import NODES, START
 
 
 @pytest.fixture(scope="module")
-def minute(tmp_path_factory: pytest.TempPathFactory) -> Timeline:
+def minute(tmp_path_factory):
     path = tmp_path_factory.mktemp("story") / "timeline.csv"
     timeline(path)
     return read_timeline(path)
 
 
-def lanes(story: Story | None) -> dict[str, list[tuple[str, float, float]]]:
+def lanes(story):
     assert story is not None
     return {
         lane.name: [(span.label, round(span.start_s, 2), round(span.end_s, 2)) for span in lane.spans]
@@ -32,7 +30,7 @@ def lanes(story: Story | None) -> dict[str, list[tuple[str, float, float]]]:
     }
 
 
-def recorded() -> Account:
+def recorded():
     """The events of that minute, as far as they matter here: the views may come late, their times are exact."""
     election, first, second = the_election(), *NODES[:2]
     states = (NodeState.REFUSED, NodeState.FOLLOWER)
@@ -51,7 +49,7 @@ def recorded() -> Account:
     return account
 
 
-def test_the_lanes_have_the_moments_of_the_recorded_events(minute: Timeline) -> None:
+def test_the_lanes_have_the_moments_of_the_recorded_events(minute):
     account = recorded()
     found = lanes(story_of(minute, account, account.outages(START, START + 60), ()))
     assert found["leader"] == [
@@ -64,13 +62,13 @@ def test_the_lanes_have_the_moments_of_the_recorded_events(minute: Timeline) -> 
     assert found["127.0.0.1:6100"] == [("leader", 0.0, 20.42), ("refused", 20.42, 60.0)]
 
 
-def test_without_events_all_is_known_to_the_second(minute: Timeline) -> None:
+def test_without_events_all_is_known_to_the_second(minute):
     found = lanes(story_of(minute, Account(), (), ()))
     assert [span[1:] for span in found["leader"]] == [(0.0, 20.0), (20.0, 22.0), (22.0, 60.0)]
     assert [label for label, *_ in found["127.0.0.1:6100"]] == ["leader", "refused", "follower"]
 
 
-def test_a_day_is_drawn_in_few_points(minute: Timeline) -> None:
+def test_a_day_is_drawn_in_few_points(minute):
     rows = minute.rows
     start = rows[0].at
     day = tuple(replace(rows[index % 60], at=start + index, seconds=1.0) for index in range(20_000))
@@ -82,7 +80,7 @@ def test_a_day_is_drawn_in_few_points(minute: Timeline) -> None:
     assert story.length_s == 20_000
 
 
-def test_no_line_leads_over_a_second_without_success_or_a_long_one(minute: Timeline) -> None:
+def test_no_line_leads_over_a_second_without_success_or_a_long_one(minute):
     """As on the screen: at the edge of such a second the line is level or falls straight down."""
     rows = list(minute.rows[:6])
     rows[2] = replace(rows[2], reads_ok=0, writes_ok=0, p50_us=None, p95_us=None, p99_us=None, max_us=None)
@@ -95,7 +93,7 @@ def test_no_line_leads_over_a_second_without_success_or_a_long_one(minute: Timel
     assert len({y for _, y in at[4:7]}) == len({y for _, y in at[10:13]}) == 1
 
 
-def test_no_row_no_story() -> None:
+def test_no_row_no_story():
     assert story_of(Timeline(), Account(), (), ()) is None
 
 

@@ -1,7 +1,5 @@
 """Where a curve bends and how steeply it rises, for two to many steps, with and without noise."""
 
-from __future__ import annotations
-
 import random
 
 import pytest
@@ -28,19 +26,19 @@ _USERS = st.lists(st.integers(1, 10_000), min_size=2, max_size=30, unique=True).
         ([1, 10], [0, 0], None),
     ],
 )
-def test_knees_of_growth(users: list[float], rates: list[float], knee: int | None) -> None:
+def test_knees_of_growth(users, rates, knee):
     found = knee_of_growth(users, rates)
     assert (None if found is None else users[found]) == knee
 
 
 @given(_USERS, st.integers(0, 2**32), st.floats(0.1, 1e4))
-def test_linear_growth_has_no_knee_whatever_noise_of_a_twentieth(users: list[int], seed: int, each: float) -> None:
+def test_linear_growth_has_no_knee_whatever_noise_of_a_twentieth(users, seed, each):
     chance = random.Random(seed)
     assert knee_of_growth(users, [each * user * chance.uniform(0.95, 1.05) for user in users]) is None
 
 
 @given(st.integers(2, 6), st.integers(0, 2**32), st.floats(1, 1e4))
-def test_a_limit_is_found_where_it_is_reached(before: int, seed: int, each: float) -> None:
+def test_a_limit_is_found_where_it_is_reached(before, seed, each):
     """Users double at each step; after `before` steps the cluster gives no more."""
     chance = random.Random(seed)
     users = [2**step for step in range(before + 3)]
@@ -50,7 +48,7 @@ def test_a_limit_is_found_where_it_is_reached(before: int, seed: int, each: floa
 
 
 @given(_USERS, st.lists(st.floats(1, 1e6), min_size=30, max_size=30), st.floats(1e-3, 1e3))
-def test_units_do_not_move_the_knee(users: list[int], rates: list[float], unit: float) -> None:
+def test_units_do_not_move_the_knee(users, rates, unit):
     some = rates[: len(users)]
     found = knee_of_growth(users, some)
     scaled = knee_of_growth([user * 8 for user in users], [rate * 4 for rate in some])
@@ -70,7 +68,7 @@ def test_units_do_not_move_the_knee(users: list[int], rates: list[float], unit: 
         ([10, 100], [0, 0], None),
     ],
 )
-def test_knees_of_decline(sizes: list[float], rates: list[float], knee: int | None) -> None:
+def test_knees_of_decline(sizes, rates, knee):
     found = knee_of_decline(sizes, rates)
     assert (None if found is None else sizes[found]) == knee
 
@@ -80,7 +78,7 @@ def test_knees_of_decline(sizes: list[float], rates: list[float], knee: int | No
     st.floats(-10, 10),
     st.floats(-100, 100),
 )
-def test_a_straight_line_is_found_again(xs: list[int], slope: float, start: float) -> None:
+def test_a_straight_line_is_found_again(xs, slope, start):
     thousands = [x / 1000 for x in xs]
     line = line_through(thousands, [start + slope * x for x in thousands])
     assert line is not None
@@ -89,7 +87,7 @@ def test_a_straight_line_is_found_again(xs: list[int], slope: float, start: floa
     assert 0 <= line.fit <= 1
 
 
-def test_lines_that_cannot_be_and_their_fit() -> None:
+def test_lines_that_cannot_be_and_their_fit():
     assert line_through([1.0], [2.0]) is None
     assert line_through([1.0, 1.0], [2.0, 3.0]) is None
     level = line_through([0.0, 1.0], [2.0, 2.0])
@@ -103,7 +101,7 @@ def test_lines_that_cannot_be_and_their_fit() -> None:
     assert noisy.within == pytest.approx(4.3027 * (5 / 2 / 5) ** 0.5, rel=1e-4)
 
 
-def test_the_interval_of_a_slope_covers_the_true_one_19_times_in_20() -> None:
+def test_the_interval_of_a_slope_covers_the_true_one_19_times_in_20():
     chance = random.Random(8)
     xs = [0.1, 1.0, 5.0, 10.0]
     covered = 0

@@ -1,25 +1,22 @@
 """All metrics of a pair together: exact, of one error rate, whatever the metrics have in common."""
 
-from __future__ import annotations
-
 import math
 import random
-from types import ModuleType
 
 import pytest
 
 from confman_tui.results.statistics.joint_test import Measured, can_differ, chances_together
 
 
-def measured(old: list[float], new: list[float], least: float = 0.0) -> Measured:
+def measured(old, new, least=0.0):
     return Measured((*old, *new), least)
 
 
-def drawn(chance: random.Random, runs: int, old: float, new: float) -> Measured:
+def drawn(chance, runs, old, new):
     return measured([chance.gauss(old, 3) for _ in range(runs)], [chance.gauss(new, 3) for _ in range(runs)])
 
 
-def test_how_many_runs_can_show_a_difference() -> None:
+def test_how_many_runs_can_show_a_difference():
     able = [(4, 4), (3, 5), (5, 3), (2, 8), (1, 39), (5, 5), (100, 100)]
     unable = [(1, 1), (3, 3), (3, 4), (2, 7), (1, 38), (0, 9)]
     assert [can_differ(*runs) for runs in able] == [True] * len(able)
@@ -28,13 +25,13 @@ def test_how_many_runs_can_show_a_difference() -> None:
 
 @pytest.mark.heavy
 @pytest.mark.parametrize(("old", "new"), [(5, 5), (4, 6), (3, 5)])
-def test_of_one_metric_it_is_the_permutation_test_of_scipy(old: int, new: int, stats: ModuleType) -> None:
+def test_of_one_metric_it_is_the_permutation_test_of_scipy(old, new, stats):
     chance = random.Random(old)
     for shift in (0.0, 3.0, 6.0):
         before = [chance.gauss(100, 3) for _ in range(old)]
         after = [chance.gauss(100 + shift, 3) for _ in range(new)]
 
-        def t(x: list[float], y: list[float]) -> float:
+        def t(x, y):
             return abs(float(stats.ttest_ind(x, y, equal_var=True).statistic))
 
         logs = ([math.log(value) for value in side] for side in (before, after))
@@ -43,7 +40,7 @@ def test_of_one_metric_it_is_the_permutation_test_of_scipy(old: int, new: int, s
         assert found == pytest.approx(float(expected.pvalue))
 
 
-def test_a_clear_difference_is_found_among_many_metrics_and_alone() -> None:
+def test_a_clear_difference_is_found_among_many_metrics_and_alone():
     chance = random.Random(1)
     same = [drawn(chance, 5, 100, 100) for _ in range(14)]
     apart = measured([100.0, 101, 99, 100.5, 98.7], [130.0, 131, 128, 133, 129])
@@ -52,14 +49,14 @@ def test_a_clear_difference_is_found_among_many_metrics_and_alone() -> None:
     assert min(chances[:7] + chances[8:]) > 0.05
 
 
-def test_a_second_metric_that_moves_with_it_costs_nothing() -> None:
+def test_a_second_metric_that_moves_with_it_costs_nothing():
     old, new = [100.0, 104, 97, 99, 103], [108.0, 106, 111, 104.5, 109]
     (alone,) = chances_together([measured(old, new)], 5)
     twice = chances_together([measured(old, new), measured([v * 3 for v in old], [v * 3 for v in new])], 5)
     assert twice == [pytest.approx(alone)] * 2
 
 
-def test_negligible_differences_are_ignored() -> None:
+def test_negligible_differences_are_ignored():
     old, new = [100.0, 100.1, 99.9, 100.05, 99.95], [103.0, 103.1, 102.9, 103.05, 102.95]
     assert chances_together([measured(old, new, 0.05)], 5) == [1.0]
     assert chances_together([measured(old, new, 0.01)], 5) == [pytest.approx(1 / 126)]
@@ -67,7 +64,7 @@ def test_negligible_differences_are_ignored() -> None:
     assert chances_together([shares], 5) == [1.0]
 
 
-def test_runs_without_a_figure_and_figures_without_spread() -> None:
+def test_runs_without_a_figure_and_figures_without_spread():
     gaps = Measured((1.0, None, 1.1, 0.9, None, 2.0, 2.1, 1.9, None, 2.2), 0.05)
     none = Measured((None,) * 10, 0.05)
     equal = Measured((7.0,) * 10, 0.05)
@@ -78,7 +75,7 @@ def test_runs_without_a_figure_and_figures_without_spread() -> None:
     assert chances[3] == pytest.approx(1 / 126)
 
 
-def test_many_runs_are_dealt_out_in_a_sample_of_all_divisions_always_the_same() -> None:
+def test_many_runs_are_dealt_out_in_a_sample_of_all_divisions_always_the_same():
     chance = random.Random(2)
     metrics = [drawn(chance, 12, 100, 104) for _ in range(2)]
     first = chances_together(metrics, 12)
@@ -86,7 +83,7 @@ def test_many_runs_are_dealt_out_in_a_sample_of_all_divisions_always_the_same() 
     assert all(0 < one <= 0.05 for one in first)
 
 
-def test_scale_and_direction_change_nothing() -> None:
+def test_scale_and_direction_change_nothing():
     chance = random.Random(3)
     old, new = ([chance.gauss(mean, 3) for _ in range(5)] for mean in (100, 106))
     (there,) = chances_together([measured(old, new)], 5)
@@ -95,7 +92,7 @@ def test_scale_and_direction_change_nothing() -> None:
     assert there == back == scaled
 
 
-def test_thousands_of_runs_change_sides_in_groups() -> None:
+def test_thousands_of_runs_change_sides_in_groups():
     chance = random.Random(4)
     same, apart = drawn(chance, 2_530, 100, 100), drawn(chance, 2_530, 100, 100.5)
     gaps = Measured(tuple(None if chance.random() < 0.3 else value for value in apart.values), 0.0)

@@ -1,12 +1,9 @@
 """Repeated runs, the kept run they are compared with, and the first seconds, in words, in JSON and back."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from functools import reduce
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -15,7 +12,7 @@ from confman_tui.cluster.write_verdict import Breach, BrokenKey, UnreadNode, Ver
 from confman_tui.core.errors import EXIT_NO_SUCCESS, UsageError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
-from confman_tui.results.model import ScenarioResult, ThresholdState
+from confman_tui.results.model import ThresholdState
 from confman_tui.results.previous_run import KeptRun
 from confman_tui.results.statistics.opening import opening_matters
 from confman_tui.results.statistics.repeats import combined, spreads, typical, values_of
@@ -27,7 +24,7 @@ from confman_tui.results.verdict import verdict_of
 from tests.support import result_samples
 
 
-def test_repeats_hold_each_run_and_their_spread() -> None:
+def test_repeats_hold_each_run_and_their_spread():
     result = result_samples.repeated([100, 104, 96, 102, 98])
     assert [run.number for run in result.repeats] == [1, 2, 3, 4, 5]
     assert result.outcome.rps == 98, "the last run's, as its files are"
@@ -53,9 +50,7 @@ def test_repeats_hold_each_run_and_their_spread() -> None:
         ("write.rps>80", (70.0, 60.0, 95.0), ThresholdState.BROKEN, 60.0),
     ],
 )
-def test_a_threshold_has_the_worst_value_of_all_runs(
-    text: str, values: tuple[float, ...], state: ThresholdState, worst: float
-) -> None:
+def test_a_threshold_has_the_worst_value_of_all_runs(text, values, state, worst):
     threshold = parse(text)
     runs = [replace(result_samples.run(100), thresholds=(judged(threshold, value),)) for value in values]
     [found] = reduce(combined, runs).thresholds
@@ -63,17 +58,17 @@ def test_a_threshold_has_the_worst_value_of_all_runs(
     assert [run.thresholds[0].state for run in runs][-1] is ThresholdState.HELD, "the last run's own stays"
 
 
-def test_a_run_without_success_fails_all_of_them() -> None:
+def test_a_run_without_success_fails_all_of_them():
     nothing = replace(result_samples.run(100), outcome=result_samples.outcome(requests=5, failures=5))
     assert verdict_of(combined(nothing, result_samples.run(100))).exit_code == EXIT_NO_SUCCESS
 
 
-def test_a_single_run_has_no_repeats() -> None:
+def test_a_single_run_has_no_repeats():
     document = scenario_document(result_samples.run(100))
     assert (document["repeats"], document["repeated"], document["comparison"]) == ([], {}, None)
 
 
-def test_a_write_lost_in_any_run_is_never_forgotten() -> None:
+def test_a_write_lost_in_any_run_is_never_forgotten():
     lost = Verification(acknowledged=10, checked=10, lost=1, broken=(BrokenKey("bench-small-000/a", Breach.LOST),))
     first = replace(result_samples.result(), verification=lost)
     whole = combined(first, result_samples.result())
@@ -89,7 +84,7 @@ def test_a_write_lost_in_any_run_is_never_forgotten() -> None:
     assert unverified.verification is None
 
 
-def test_a_stale_read_of_any_run_is_never_forgotten() -> None:
+def test_a_stale_read_of_any_run_is_never_forgotten():
     stale = ReadsVerdict(
         reads=50, registers=3, linearizable=False, stale=2, stale_by_node={result_samples.NODES[0]: 2}, oldest_s=0.45,
         oldest_uncertainty_s=0.01, enough=True,
@@ -101,7 +96,7 @@ def test_a_stale_read_of_any_run_is_never_forgotten() -> None:
     assert combined(first, result_samples.result()).reads_verdict == stale
 
 
-def test_a_run_that_was_stopped_counts_for_no_spread() -> None:
+def test_a_run_that_was_stopped_counts_for_no_spread():
     whole = combined(result_samples.repeated([100, 104]), result_samples.run(30, stopped_early=True))
     assert values_of(whole, "rps") == [100, 104]
     assert len(whole.repeats) == 3
@@ -109,17 +104,17 @@ def test_a_run_that_was_stopped_counts_for_no_spread() -> None:
     assert values_of(only, "rps") == [30, 20]
 
 
-def test_runs_without_success_have_a_spread_of_what_there_is() -> None:
+def test_runs_without_success_have_a_spread_of_what_there_is():
     nothing = result_samples.run(0, p99_us=None)
     assert list(spreads(combined(nothing, nothing))) == ["rps"]
     assert "p99" not in results_table([combined(nothing, nothing)]).split("elections")[0].split("\n\n")[-1]
 
 
-def saved(result: ScenarioResult, folder: Path, **flags: str) -> ScenarioResult:
+def saved(result, folder, **flags):
     return save_result(result, result_samples.settings_for(folder, **flags), result_samples.CLUSTER)
 
 
-def test_saved_results_are_read_back(tmp_path: Path) -> None:
+def test_saved_results_are_read_back(tmp_path):
     kept = saved(result_samples.repeated([100, 104, 96]), tmp_path)
     later = KeptRun(result_samples.settings_for(tmp_path), "read-10u").compared(
         replace(result_samples.run(103, opening=result_samples.opening(left_out=True)), warmup_s=0.0)
@@ -141,9 +136,7 @@ def test_saved_results_are_read_back(tmp_path: Path) -> None:
         ([100], [103], "one run each can't distinguish such a difference from noise: --repeat 5 can"),
     ],
 )
-def test_a_difference_smaller_than_the_noise_is_called_noise(
-    tmp_path: Path, before: list[float], after: list[float], words: str
-) -> None:
+def test_a_difference_smaller_than_the_noise_is_called_noise(tmp_path, before, after, words):
     saved(result_samples.repeated(before), tmp_path)
     later = KeptRun(result_samples.settings_for(tmp_path), "read-10u").compared(result_samples.repeated(after))
     assert words in comparison_line(later)
@@ -164,16 +157,14 @@ def test_a_difference_smaller_than_the_noise_is_called_noise(
         ({"tier": "large"}, {}),
     ],
 )
-def test_runs_under_other_settings_are_not_compared(
-    tmp_path: Path, changes: dict[str, Any], flags: dict[str, str]
-) -> None:
+def test_runs_under_other_settings_are_not_compared(tmp_path, changes, flags):
     saved(result_samples.run(100), tmp_path)
     settings = result_samples.settings_for(tmp_path, **flags)
     name = changes.get("name", "read-10u")
     assert KeptRun(settings, name).compared(replace(result_samples.run(101), **changes)).comparison is None
 
 
-def test_no_run_a_broken_one_or_a_stopped_one_is_nothing_to_compare_with(tmp_path: Path) -> None:
+def test_no_run_a_broken_one_or_a_stopped_one_is_nothing_to_compare_with(tmp_path):
     settings = result_samples.settings_for(tmp_path)
     assert KeptRun(settings, "read-10u").compared(result_samples.run(101)).comparison is None
     (tmp_path / "small-read-10u_summary.json").write_text("{broken")
@@ -187,7 +178,7 @@ def test_no_run_a_broken_one_or_a_stopped_one_is_nothing_to_compare_with(tmp_pat
 
 
 @pytest.mark.parametrize("name", ["repeats", "repeated", "comparison", "opening", "warmup_s"])
-def test_a_summary_of_an_earlier_version_is_read(tmp_path: Path, name: str) -> None:
+def test_a_summary_of_an_earlier_version_is_read(tmp_path, name):
     path = Path(saved(result_samples.run(100), tmp_path).files[-1])
     document = json.loads(path.read_text())
     del document[name]
@@ -199,7 +190,7 @@ def test_a_summary_of_an_earlier_version_is_read(tmp_path: Path, name: str) -> N
     ("name", "value"),
     [("repeats", [{"number": 1}]), ("repeats", 3), ("comparison", {"kept_at": 3}), ("opening", []), ("warmup_s", "x")],
 )
-def test_a_summary_with_other_things_there_is_refused(tmp_path: Path, name: str, value: object) -> None:
+def test_a_summary_with_other_things_there_is_refused(tmp_path, name, value):
     path = Path(saved(result_samples.run(100), tmp_path).files[-1])
     document = json.loads(path.read_text())
     document[name] = value
@@ -208,7 +199,7 @@ def test_a_summary_with_other_things_there_is_refused(tmp_path: Path, name: str,
         read_summary(path)
 
 
-def test_the_table_of_repeated_runs() -> None:
+def test_the_table_of_repeated_runs():
     lines = results_table([result_samples.repeated([100, 104, 96, 102, 98])]).splitlines()
     assert lines[4:7] == [
         "read-10u, 5 runs  median   min    max   mad   mean  95 % confidence      ±",
@@ -218,7 +209,7 @@ def test_the_table_of_repeated_runs() -> None:
     assert max(map(len, lines)) <= 100
 
 
-def test_the_first_seconds_are_shown_where_they_matter() -> None:
+def test_the_first_seconds_are_shown_where_they_matter():
     first = result_samples.run(88, opening=result_samples.opening())
     assert opening_matters(first)
     assert opening_line(first) == (
@@ -233,7 +224,7 @@ def test_the_first_seconds_are_shown_where_they_matter() -> None:
     assert opening_line(result_samples.run(88)) == ""
 
 
-def test_the_first_seconds_in_json() -> None:
+def test_the_first_seconds_in_json():
     document = scenario_document(result_samples.run(88, opening=result_samples.opening()))["opening"]
     assert (document["requests"], document["failures"], document["rps"], document["matters"]) == (103, 3, 50.0, True)
     assert scenario_document(result_samples.run(88))["opening"] is None

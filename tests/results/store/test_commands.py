@@ -1,13 +1,10 @@
 """``confman-tui runs``: what it prints, and one sentence for each wrong use."""
 
-from __future__ import annotations
-
 import json
 import os
 import pty
 import subprocess
 import time
-from pathlib import Path
 
 import pytest
 
@@ -23,7 +20,7 @@ from tests.support.program import PROGRAM, environment
 from tests.support.waiting import DEADLINE_S
 
 
-def said(folder: Path, *words: str, **environ: str) -> str:
+def said(folder, *words, **environ):
     """What the command prints on stdout."""
     parsed = parse(["runs", *words, "--output-dir", str(folder)])
     text, code = run_runs(resolve(parsed.command, parsed.flags, environ, words=parsed.words).settings)
@@ -31,14 +28,14 @@ def said(folder: Path, *words: str, **environ: str) -> str:
     return text
 
 
-def refused(folder: Path, *words: str) -> str:
+def refused(folder, *words):
     with pytest.raises(UsageError) as caught:
         said(folder, *words)
     assert "\n" not in str(caught.value)
     return str(caught.value)
 
 
-def test_the_list_has_a_row_for_each_run(tmp_path: Path) -> None:
+def test_the_list_has_a_row_for_each_run(tmp_path):
     folders = [kept(tmp_path, 0, label="before"), kept(tmp_path, 1, complete=False)]
     heading, newest, oldest = said(tmp_path).splitlines()
     assert heading.split("  ")[0] == "run"
@@ -48,7 +45,7 @@ def test_the_list_has_a_row_for_each_run(tmp_path: Path) -> None:
     assert said(tmp_path, "list") == said(tmp_path)
 
 
-def test_the_list_as_json(tmp_path: Path) -> None:
+def test_the_list_as_json(tmp_path):
     folder = kept(tmp_path)
     document = json.loads(said(tmp_path, "--json"))
     assert document["runs"][0]["id"] == folder.id
@@ -59,7 +56,7 @@ def test_the_list_as_json(tmp_path: Path) -> None:
     assert (document["runs"], len(document["problems"])) == ([], 1)
 
 
-def test_filters(tmp_path: Path) -> None:
+def test_filters(tmp_path):
     folders = [kept(tmp_path, 0), kept(tmp_path, 1, scenario="write-50u", label="after the fix")]
     for flags in (("--scenario", "write-50u"), ("--label", "after the fix"), ("--since", "2026-11-23T17:00+00:00")):
         assert folders[1].id in said(tmp_path, *flags)
@@ -70,8 +67,8 @@ def test_filters(tmp_path: Path) -> None:
     assert "must be a time ago" in refused(tmp_path, "--since", "yesterday")
 
 
-def test_since_is_a_span_or_a_moment() -> None:
-    def since(text: str) -> float:
+def test_since_is_a_span_or_a_moment():
+    def since(text):
         parsed = parse(["runs", "--since", text])
         found = resolve("runs", parsed.flags, {}).settings.since
         assert found is not None
@@ -83,13 +80,13 @@ def test_since_is_a_span_or_a_moment() -> None:
     assert since("7d") < since("90m")
 
 
-def test_nothing_is_there(tmp_path: Path) -> None:
+def test_nothing_is_there(tmp_path):
     assert said(tmp_path) == f"no runs are kept in {tmp_path}"
     assert json.loads(said(tmp_path, "--json")) == {"runs": []}
     assert "nowhere is not there" in refused(tmp_path / "nowhere")
 
 
-def test_all_about_one(tmp_path: Path) -> None:
+def test_all_about_one(tmp_path):
     folder = kept(tmp_path, 0, result_samples.result(), git_commit="c" * 40, git_branch="main")
     text = said(tmp_path, "show", "latest")
     for words in (folder.id, "2 cores, EPYC, 8.0 GB", "cccccccccccc on main", "tier small", "88.0", str(folder.path)):
@@ -100,24 +97,24 @@ def test_all_about_one(tmp_path: Path) -> None:
     assert (document["series"], document["drill"]) == (None, None)
 
 
-def test_runs_of_a_newer_version_are_shown_as_far_as_possible(tmp_path: Path) -> None:
+def test_runs_of_a_newer_version_are_shown_as_far_as_possible(tmp_path):
     kept(tmp_path, 0, schema_version=SCHEMA_VERSION + 1)
     assert "a newer version of confman-tui made this run" in said(tmp_path, "show", "latest")
 
 
-def test_a_damaged_file_of_a_run_is_reported_and_the_rest_is_shown(tmp_path: Path) -> None:
+def test_a_damaged_file_of_a_run_is_reported_and_the_rest_is_shown(tmp_path):
     folder = kept(tmp_path, 0, result_samples.result())
     (folder.path / "small-write-10u_summary.json").write_text("{")
     assert "summary.json is broken" in said(tmp_path, "show", "latest")
     assert "summary.json is broken" in json.loads(said(tmp_path, "show", "latest", "--json"))["problems"][0]
 
 
-def test_texts_of_a_file_are_shown_without_control_characters(tmp_path: Path) -> None:
+def test_texts_of_a_file_are_shown_without_control_characters(tmp_path):
     kept(tmp_path, 0, label="\x1b[31mred", scenario="a\nb", git_commit="\x1b" * 20)
     assert "\x1b" not in said(tmp_path) + said(tmp_path, "show", "latest")
 
 
-def test_labels(tmp_path: Path) -> None:
+def test_labels(tmp_path):
     folder = kept(tmp_path)
     assert said(tmp_path, "label", "latest", "before the fix") == f"{folder.id} is labelled: before the fix"
     assert "before the fix" in said(tmp_path)
@@ -126,7 +123,7 @@ def test_labels(tmp_path: Path) -> None:
     assert "can't be printed" in refused(tmp_path, "label", "latest", "a\nb")
 
 
-def test_removing_without_a_terminal_needs_yes(tmp_path: Path) -> None:
+def test_removing_without_a_terminal_needs_yes(tmp_path):
     folders = [kept(tmp_path, number) for number in range(3)]
     assert "--yes removes without asking" in refused(tmp_path, "rm", folders[0].id)
     assert len(RunStore(tmp_path).runs()) == 3
@@ -155,14 +152,14 @@ def test_removing_without_a_terminal_needs_yes(tmp_path: Path) -> None:
         (["label", "latest", "x", "--yes"], "--yes does not go with confman-tui runs label"),
     ],
 )
-def test_wrong_use(tmp_path: Path, words: list[str], message: str) -> None:
+def test_wrong_use(tmp_path, words, message):
     kept(tmp_path)
     text = refused(tmp_path, *words)
     assert message in text
     assert "\x1b" not in text
 
 
-def test_on_a_terminal_it_asks(tmp_path: Path) -> None:
+def test_on_a_terminal_it_asks(tmp_path):
     """Only y goes ahead."""
     folder = kept(tmp_path)
     for answer, left in (("\n", 1), ("y\n", 0)):

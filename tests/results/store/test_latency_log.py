@@ -1,11 +1,8 @@
 """``read.hlog`` and ``write.hlog``, opened with the reader of the hdrhistogram package."""
 
-from __future__ import annotations
-
 import resource
 import signal
 from collections import Counter
-from pathlib import Path
 
 from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
@@ -17,12 +14,12 @@ from confman_tui.results.store.latency_log import LatencyLog
 from tests.support.result_samples import START
 
 
-def _reference() -> HdrHistogram:
+def _reference():
     return HdrHistogram(LOWEST_US, HIGHEST_US, DIGITS)
 
 
 @given(st.dictionaries(st.integers(0, 100_000_000), st.integers(1, 1000), max_size=40))
-def test_a_histogram_is_the_one_that_recording_makes(latencies: dict[int, int]) -> None:
+def test_a_histogram_is_the_one_that_recording_makes(latencies):
     expected = _reference()
     for value, count in latencies.items():
         expected.record_value(min(max(value, LOWEST_US), HIGHEST_US), count)
@@ -32,7 +29,7 @@ def test_a_histogram_is_the_one_that_recording_makes(latencies: dict[int, int]) 
     assert figures[0] == figures[1]
 
 
-def test_each_second_is_read_back(tmp_path: Path) -> None:
+def test_each_second_is_read_back(tmp_path):
     seconds = [Counter({900: 3, 2_500: 1}), Counter[int](), Counter({1_000_000: 2})]
     log = LatencyLog(tmp_path / "read.hlog", START)
     for number, latencies in enumerate(seconds):
@@ -53,7 +50,7 @@ def test_each_second_is_read_back(tmp_path: Path) -> None:
     assert lines[5].startswith("0.000000,1.000000,2.000000,HIST"), "µs as ms: 2,500 µs lie in the slot up to 2,500"
 
 
-def test_a_log_that_is_cut_off_is_readable_up_to_there(tmp_path: Path) -> None:
+def test_a_log_that_is_cut_off_is_readable_up_to_there(tmp_path):
     path = tmp_path / "write.hlog"
     log = LatencyLog(path, START)
     for number in range(3):
@@ -67,7 +64,7 @@ def test_a_log_that_is_cut_off_is_readable_up_to_there(tmp_path: Path) -> None:
     log.close()
 
 
-def test_a_full_disk_is_reported_and_the_rest_is_dropped(tmp_path: Path) -> None:
+def test_a_full_disk_is_reported_and_the_rest_is_dropped(tmp_path):
     """A real limit of the kernel on the size of files stands for it."""
     log = LatencyLog(tmp_path / "write.hlog", START)
     before = resource.getrlimit(resource.RLIMIT_FSIZE)
@@ -83,7 +80,7 @@ def test_a_full_disk_is_reported_and_the_rest_is_dropped(tmp_path: Path) -> None
     assert log.trouble == f"{tmp_path / 'write.hlog'} can't be written: file too large"
 
 
-def test_a_file_that_can_not_be_made(tmp_path: Path) -> None:
+def test_a_file_that_can_not_be_made(tmp_path):
     log = LatencyLog(tmp_path / "no" / "read.hlog", START)
     log.second(START, START + 1, {1: 1})
     log.close()

@@ -1,10 +1,6 @@
 """``run.json``: written and read back, and never trusted."""
 
-from __future__ import annotations
-
 import json
-from pathlib import Path
-from typing import Any
 
 import msgspec
 import pytest
@@ -14,35 +10,35 @@ from confman_tui.results.store.manifest import FILE_NAME, SCHEMA_VERSION, read_m
 from tests.support.kept_runs import manifest
 
 
-def _changed(folder: Path, **changes: Any) -> None:
+def _changed(folder, **changes):
     path = folder / FILE_NAME
     path.write_text(json.dumps({**json.loads(path.read_text()), **changes}))
 
 
 @pytest.fixture
-def folder(tmp_path: Path) -> Path:
+def folder(tmp_path):
     found = tmp_path / manifest().id
     found.mkdir()
     write_manifest(found, manifest())
     return found
 
 
-def test_it_is_read_as_it_was_written(folder: Path) -> None:
+def test_it_is_read_as_it_was_written(folder):
     assert read_manifest(folder) == manifest()
 
 
-def test_the_folders_name_is_its_id_whatever_it_says(folder: Path) -> None:
+def test_the_folders_name_is_its_id_whatever_it_says(folder):
     _changed(folder, id="../../etc")
     assert read_manifest(folder).id == folder.name
 
 
-def test_fields_missing_in_early_versions_are_unknown(folder: Path) -> None:
+def test_fields_missing_in_early_versions_are_unknown(folder):
     (folder / FILE_NAME).write_text(json.dumps({"kind": "scenario", "started": 1e9}))
     found = read_manifest(folder)
     assert (found.users, found.watch, found.figures.rps, found.complete) == (None, None, None, False)
 
 
-def test_of_a_newer_version_what_is_understood_is_taken(folder: Path) -> None:
+def test_of_a_newer_version_what_is_understood_is_taken(folder):
     _changed(folder, schema_version=SCHEMA_VERSION + 1, watch={"every": "poll"}, users="ten", mood="good", label="new")
     found = read_manifest(folder)
     assert found.newer
@@ -62,14 +58,14 @@ def test_of_a_newer_version_what_is_understood_is_taken(folder: Path) -> None:
         ('{"kind": "drill", "started": 1, "schema_version": 99, "id": 5, "figures": {"rps": 1e999}}', "is not the"),
     ],
 )
-def test_a_damaged_one_is_one_sentence(folder: Path, text: str, why: str) -> None:
+def test_a_damaged_one_is_one_sentence(folder, text, why):
     (folder / FILE_NAME).write_text(text)
     with pytest.raises(ResultsError, match=why) as caught:
         read_manifest(folder)
     assert str(folder / FILE_NAME) in str(caught.value)
 
 
-def test_figures_that_are_no_numbers_stay_out_of_the_file(folder: Path) -> None:
+def test_figures_that_are_no_numbers_stay_out_of_the_file(folder):
     figures = msgspec.structs.replace(manifest().figures, rps=float("inf"))
     write_manifest(folder, manifest(figures=figures))
     assert read_manifest(folder).figures.rps is None

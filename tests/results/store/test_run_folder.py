@@ -1,7 +1,5 @@
 """The folder of a run: its name, its files and their copies in the output folder."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil
@@ -19,20 +17,20 @@ from tests.support import result_samples
 from tests.support.kept_runs import kept, manifest
 
 
-def test_it_is_named_by_local_time_scenario_and_tier(tmp_path: Path) -> None:
+def test_it_is_named_by_local_time_scenario_and_tier(tmp_path):
     folder = kept(tmp_path)
     assert re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d\.\d\d\.\d\d-write-10u-small", folder.id)
     assert folder.path == tmp_path / RUNS / folder.id
 
 
-def test_a_name_that_is_taken_gets_a_number(tmp_path: Path) -> None:
+def test_a_name_that_is_taken_gets_a_number(tmp_path):
     first, second, third = (kept(tmp_path, users=users) for users in (1, 2, 3))
     assert (second.id, third.id) == (f"{first.id}-2", f"{first.id}-3")
     assert [read_manifest(one.path).users for one in (first, second, third)] == [1, 2, 3]
     assert read_manifest(third.path).id == third.id
 
 
-def test_a_label_that_a_person_gives_meanwhile_stays(tmp_path: Path) -> None:
+def test_a_label_that_a_person_gives_meanwhile_stays(tmp_path):
     folder = kept(tmp_path, 0, complete=False, label="first")
     RunStore(tmp_path).label(folder.id, "second")
     folder.update(complete=True)
@@ -42,7 +40,7 @@ def test_a_label_that_a_person_gives_meanwhile_stays(tmp_path: Path) -> None:
     assert folder.removed
 
 
-def test_files_get_a_place_in_the_output_folder_and_stay(tmp_path: Path) -> None:
+def test_files_get_a_place_in_the_output_folder_and_stay(tmp_path):
     folder = kept(tmp_path)
     (tmp_path / "small-write-10u_stats.csv").write_text("earlier")
     stats, never = folder.path / "small-write-10u_stats.csv", folder.path / "never.csv"
@@ -57,7 +55,7 @@ def test_files_get_a_place_in_the_output_folder_and_stay(tmp_path: Path) -> None
     assert sorted(os.listdir(tmp_path)) == [RUNS, stats.name]  # noqa: PTH208
 
 
-def test_a_file_that_can_not_be_placed_is_reported_and_the_earlier_one_stays_whole(tmp_path: Path) -> None:
+def test_a_file_that_can_not_be_placed_is_reported_and_the_earlier_one_stays_whole(tmp_path):
     folder = kept(tmp_path)
     stats = folder.path / "a.csv"
     stats.write_text("new")
@@ -68,7 +66,7 @@ def test_a_file_that_can_not_be_placed_is_reported_and_the_earlier_one_stays_who
     assert sorted(path.name for path in tmp_path.iterdir()) == ["a.csv", RUNS]
 
 
-def test_a_folder_that_can_not_be_made(tmp_path: Path) -> None:
+def test_a_folder_that_can_not_be_made(tmp_path):
     (tmp_path / RUNS).write_text("no folder")
     with pytest.raises(ResultsError, match=f"{tmp_path / RUNS}: the run can't be kept there"):
         RunFolder(tmp_path, manifest())
@@ -76,7 +74,7 @@ def test_a_folder_that_can_not_be_made(tmp_path: Path) -> None:
         RunFolder(Path("/proc/self"), manifest())
 
 
-def test_the_results_of_a_folder_are_those_at_its_top(tmp_path: Path) -> None:
+def test_the_results_of_a_folder_are_those_at_its_top(tmp_path):
     """Kept runs beside them change nothing of ``--results-only``."""
     kept(tmp_path, 0, result_samples.result())
     RunStore(tmp_path).runs()
@@ -88,7 +86,7 @@ def test_the_results_of_a_folder_are_those_at_its_top(tmp_path: Path) -> None:
     assert results_only(tmp_path, as_json=True) == alone
 
 
-def test_a_run_that_never_began_leaves_nothing(tmp_path: Path) -> None:
+def test_a_run_that_never_began_leaves_nothing(tmp_path):
     folder = kept(tmp_path)
     folder.discard()
     assert list((tmp_path / RUNS).iterdir()) == []

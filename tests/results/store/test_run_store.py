@@ -1,7 +1,5 @@
 """The kept runs of a folder: listed, found, labelled, removed; the index of them, and what damages it."""
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import shutil
@@ -18,7 +16,7 @@ import pytest
 from confman_tui.core.errors import UsageError
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.store.index import FILE
-from confman_tui.results.store.manifest import FILE_NAME, SCHEMA_VERSION, Manifest, read_manifest
+from confman_tui.results.store.manifest import FILE_NAME, SCHEMA_VERSION, read_manifest
 from confman_tui.results.store.run_folder import RUNS, RunFolder
 from confman_tui.results.store.run_store import RunStore
 from tests.support import result_samples
@@ -28,15 +26,15 @@ from tests.support.kept_runs import HOUR_S, kept, manifest
 class Reads:
     """Reads manifests and counts them."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.count = 0
 
-    def __call__(self, folder: Path) -> Manifest:
+    def __call__(self, folder):
         self.count += 1
         return read_manifest(folder)
 
 
-def test_newest_first_and_what_fits(tmp_path: Path) -> None:
+def test_newest_first_and_what_fits(tmp_path):
     folders = [kept(tmp_path, 0), kept(tmp_path, 1, scenario="read-10u", label="before"), kept(tmp_path, 2)]
     store = RunStore(tmp_path)
     assert [one.id for one in store.runs()] == [folder.id for folder in reversed(folders)]
@@ -47,7 +45,7 @@ def test_newest_first_and_what_fits(tmp_path: Path) -> None:
     assert store.runs(scenario="read-1u") == ()
 
 
-def test_an_id_may_be_shortened_as_long_as_it_fits_one(tmp_path: Path) -> None:
+def test_an_id_may_be_shortened_as_long_as_it_fits_one(tmp_path):
     first, second = kept(tmp_path, 0), kept(tmp_path, 1, scenario="read-10u")
     numbered = kept(tmp_path, 0)
     store = RunStore(tmp_path)
@@ -66,14 +64,14 @@ def test_an_id_may_be_shortened_as_long_as_it_fits_one(tmp_path: Path) -> None:
     assert len(str(caught.value)) < 300
 
 
-def test_of_many_candidates_some_are_named(tmp_path: Path) -> None:
+def test_of_many_candidates_some_are_named(tmp_path):
     for number in range(8):
         kept(tmp_path, number)
     with pytest.raises(UsageError, match=r"fits 8 runs: .* and 3 more"):
         RunStore(tmp_path).find("write")
 
 
-def test_no_runs_and_no_folder(tmp_path: Path) -> None:
+def test_no_runs_and_no_folder(tmp_path):
     assert RunStore(tmp_path).runs() == ()
     assert list(tmp_path.iterdir()) == [], "looking leaves nothing"
     with pytest.raises(UsageError, match="no runs are kept in"):
@@ -85,7 +83,7 @@ def test_no_runs_and_no_folder(tmp_path: Path) -> None:
         RunStore(tmp_path / "file").runs()
 
 
-def test_a_run_gives_its_files(tmp_path: Path) -> None:
+def test_a_run_gives_its_files(tmp_path):
     sample = result_samples.result()
     folder = kept(tmp_path, 0, sample)
     (folder.path / "small-write-10u_timeline.csv.part").write_text("half")
@@ -103,7 +101,7 @@ def test_a_run_gives_its_files(tmp_path: Path) -> None:
         run.result()
 
 
-def test_a_label_is_given_and_taken_away(tmp_path: Path) -> None:
+def test_a_label_is_given_and_taken_away(tmp_path):
     folder = kept(tmp_path)
     store = RunStore(tmp_path)
     store.label(folder.id, "before the fix")
@@ -112,7 +110,7 @@ def test_a_label_is_given_and_taken_away(tmp_path: Path) -> None:
     assert [one.label for one in RunStore(tmp_path).runs()] == [""]
 
 
-def test_repeats_belong_together_and_steps_to_their_series(tmp_path: Path) -> None:
+def test_repeats_belong_together_and_steps_to_their_series(tmp_path):
     first = kept(tmp_path, 0)
     repeats = [kept(tmp_path, 1 + number, group=first.id, repeat=2 + number, repeats=3) for number in range(2)]
     first.update(group=first.id, repeats=3)
@@ -127,7 +125,7 @@ def test_repeats_belong_together_and_steps_to_their_series(tmp_path: Path) -> No
     assert len(store.runs()) == 3
 
 
-def test_all_but_the_newest_go_and_steps_with_their_series(tmp_path: Path) -> None:
+def test_all_but_the_newest_go_and_steps_with_their_series(tmp_path):
     old_series = kept(tmp_path, 0, kind="series", scenario="old")
     kept(tmp_path, 1, kind="step", parent=old_series.id)
     kept(tmp_path, 2)
@@ -143,7 +141,7 @@ def test_all_but_the_newest_go_and_steps_with_their_series(tmp_path: Path) -> No
     assert [path.name for path in (tmp_path / RUNS).iterdir() if path.is_dir()] == []
 
 
-def test_a_run_that_is_under_way_stays(tmp_path: Path) -> None:
+def test_a_run_that_is_under_way_stays(tmp_path):
     started = psutil.Process().create_time()
     running = kept(tmp_path, 0, complete=False, ended=None, writer_pid=os.getpid(), writer_started=started)
     another = kept(tmp_path, 1, complete=False, ended=None, writer_pid=os.getpid(), writer_started=started - 100)
@@ -157,12 +155,12 @@ def test_a_run_that_is_under_way_stays(tmp_path: Path) -> None:
 # -- the index
 
 
-def test_each_run_is_read_once(tmp_path: Path) -> None:
+def test_each_run_is_read_once(tmp_path):
     """What takes time for thousands of runs is the reading of their files."""
     folders = [kept(tmp_path, number) for number in range(20)]
     reads = Reads()
 
-    def store() -> RunStore:
+    def store():
         return RunStore(tmp_path, _read=reads)
 
     assert len(store().runs()) == 20
@@ -177,7 +175,7 @@ def test_each_run_is_read_once(tmp_path: Path) -> None:
     assert reads.count == 22, "the changed one and the new one"
 
 
-def test_an_index_that_is_deleted_is_made_anew(tmp_path: Path) -> None:
+def test_an_index_that_is_deleted_is_made_anew(tmp_path):
     for number in range(3):
         kept(tmp_path, number)
     store = RunStore(tmp_path)
@@ -189,7 +187,7 @@ def test_an_index_that_is_deleted_is_made_anew(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("damage", ["rubbish", "pages", "tables", "rows"])
-def test_a_damaged_index_is_reported_and_rebuilt(tmp_path: Path, damage: str) -> None:
+def test_a_damaged_index_is_reported_and_rebuilt(tmp_path, damage):
     for number in range(60):
         kept(tmp_path, number)
     store, path = RunStore(tmp_path), tmp_path / RUNS / FILE
@@ -210,7 +208,7 @@ def test_a_damaged_index_is_reported_and_rebuilt(tmp_path: Path, damage: str) ->
     assert store.problems == ()
 
 
-def test_a_newer_programs_index_is_left_alone(tmp_path: Path) -> None:
+def test_a_newer_programs_index_is_left_alone(tmp_path):
     kept(tmp_path)
     store, path = RunStore(tmp_path), tmp_path / RUNS / FILE
     store.runs()
@@ -224,7 +222,7 @@ def test_a_newer_programs_index_is_left_alone(tmp_path: Path) -> None:
     database.close()
 
 
-def test_a_damaged_run_is_reported_and_the_others_work(tmp_path: Path) -> None:
+def test_a_damaged_run_is_reported_and_the_others_work(tmp_path):
     good, bad = kept(tmp_path, 0), kept(tmp_path, 1)
     (bad.path / FILE_NAME).write_text("{")
     (tmp_path / RUNS / "stray file").write_text("")
@@ -235,7 +233,7 @@ def test_a_damaged_run_is_reported_and_the_others_work(tmp_path: Path) -> None:
         assert store.problems == (f"{bad.path / FILE_NAME} is broken, so the run is left out",)
 
 
-def test_a_run_of_a_newer_version_is_read_from_its_folder_each_time(tmp_path: Path) -> None:
+def test_a_run_of_a_newer_version_is_read_from_its_folder_each_time(tmp_path):
     """A newer program that finds this one's index must not take what was understood here for all that there is."""
     kept(tmp_path, 0, schema_version=SCHEMA_VERSION + 1)
     reads = Reads()
@@ -244,7 +242,7 @@ def test_a_run_of_a_newer_version_is_read_from_its_folder_each_time(tmp_path: Pa
     assert reads.count == 2
 
 
-def _work(folder: Path, number: int, times: int) -> None:
+def _work(folder, number, times):
     store = RunStore(folder)
     for turn in range(times):
         mine = RunFolder(folder, manifest(number, scenario=f"write-{turn}u"))
@@ -256,13 +254,13 @@ def _work(folder: Path, number: int, times: int) -> None:
 
 
 @pytest.mark.heavy
-def test_two_programs_and_their_threads_on_one_folder(tmp_path: Path) -> None:
+def test_two_programs_and_their_threads_on_one_folder(tmp_path):
     context = multiprocessing.get_context("spawn")
     other = context.Process(target=_work, args=(tmp_path, 1, 10))
     other.start()
     failures: list[BaseException] = []
 
-    def work(number: int) -> None:
+    def work(number):
         try:
             _work(tmp_path, number, 10)
         except BaseException as error:
@@ -295,7 +293,7 @@ for change in (lambda: store.label("latest", "x"), lambda: store.remove(["latest
 @pytest.mark.heavy
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
 @pytest.mark.parametrize("indexed", [True, False])
-def test_in_a_folder_that_is_read_only_reading_works(indexed: bool) -> None:
+def test_in_a_folder_that_is_read_only_reading_works(indexed):
     with TemporaryDirectory() as name:
         folder = Path(name)
         folder.chmod(0o755)

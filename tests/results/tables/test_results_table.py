@@ -1,9 +1,5 @@
 """What a person reads at the end."""
 
-from __future__ import annotations
-
-from typing import Any
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -13,13 +9,12 @@ from confman_tui.cluster.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.watch_mode import WatchPace, WatchUse
 from confman_tui.cluster.write_verdict import Verification
 from confman_tui.load.run_model import Cause
-from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.peaks import peak_lines
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 
 
-def test_the_table_of_a_series() -> None:
+def test_the_table_of_a_series():
     reads = result_samples.outcome(
         requests=7965, failures=0, failures_by_cause={}, reads_ok=7965, writes_ok=0, p50_us=512
     )
@@ -50,7 +45,7 @@ def test_the_table_of_a_series() -> None:
     ]
 
 
-def test_a_scenario_without_any_success() -> None:
+def test_a_scenario_without_any_success():
     nothing = result_samples.outcome(
         requests=3,
         failures=3,
@@ -65,7 +60,7 @@ def test_a_scenario_without_any_success() -> None:
     assert "elections: none" in lines
 
 
-def test_what_watching_added_is_mentioned_from_one_per_cent_of_the_requests_on() -> None:
+def test_what_watching_added_is_mentioned_from_one_per_cent_of_the_requests_on():
     line = "write-10u: watching added 5 health polls, 3 probe writes and 6 scrapes of metrics (alert for 1.5 s)"
     for requests, mentioned in ((1399, True), (1400, False)):
         watch = WatchUse(WatchPace(), polls=5, probe_writes=3, alert_s=1.5, scrapes=6)
@@ -73,17 +68,17 @@ def test_what_watching_added_is_mentioned_from_one_per_cent_of_the_requests_on()
         assert (line in results_table([run]).splitlines()) == mentioned
 
 
-def _rates(name: str, reads: int, writes: int, **changes: Any) -> ScenarioResult:
+def _rates(name, reads, writes, **changes):
     """A run of 15 s."""
     outcome = result_samples.outcome(reads_ok=15 * reads, writes_ok=15 * writes)
     return result_samples.result(name, outcome=outcome, elections=(), verification=None, **changes)
 
 
-def _peaks(*results: ScenarioResult) -> list[str]:
+def _peaks(*results):
     return peak_lines(results)
 
 
-def test_peaks_of_like_with_like_have_a_ratio() -> None:
+def test_peaks_of_like_with_like_have_a_ratio():
     """write-10u's users pause and read-10u's don't: only write-stress-10u can be set against it, which the original
     suite leaves out of its peak."""
     lines = _peaks(_rates("write-10u", 0, 110), _rates("read-10u", 600, 0), _rates("write-stress-10u", 0, 120))
@@ -106,11 +101,11 @@ def test_peaks_of_like_with_like_have_a_ratio() -> None:
         _rates("nobody-knows", 0, 50),
     ],
 )
-def test_peaks_of_unlike_runs_have_none_and_say_why(write: ScenarioResult) -> None:
+def test_peaks_of_unlike_runs_have_none_and_say_why(write):
     assert _peaks(_rates("read-10u", 600, 0), write)[-1].startswith("no ratio of reads to writes: no scenarios that")
 
 
-def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately() -> None:
+def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     """Otherwise "1,742 acknowledged" stands beside 1,735 writes that succeeded."""
     verified = Verification(acknowledged=1742, checked=1742, by_probe=7)
     outcome = result_samples.outcome(writes_ok=1735)
@@ -122,7 +117,7 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately() -> None:
     assert "writes: 35 of them were acknowledged in the warm-up, which the figures leave out" in table
 
 
-def test_a_stall_without_an_election_is_none() -> None:
+def test_a_stall_without_an_election_is_none():
     stall = result_samples.election(
         fault=None, new_leader=result_samples.NODES[0], term_before=1, term_after=1, serving_s=0.96
     )
@@ -132,7 +127,7 @@ def test_a_stall_without_an_election_is_none() -> None:
     assert "elections: 1\n" in results_table([result_samples.result(elections=(stall, result_samples.election()))])
 
 
-def test_elections_are_counted_by_cause_and_say_what_speaks_for_it() -> None:
+def test_elections_are_counted_by_cause_and_say_what_speaks_for_it():
     ours = result_samples.election(cause=ElectionCause.INJECTED, evidence="kill of the old leader")
     why = "the old leader answered all 12 polls of the 3 s before, the slowest after 2 ms"
     late = result_samples.election(fault=None, cause=ElectionCause.SPURIOUS, evidence=why)
@@ -143,7 +138,7 @@ def test_elections_are_counted_by_cause_and_say_what_speaks_for_it() -> None:
     assert f"elected in term 7 after 1.43 s; spurious: {why}" in account
 
 
-def test_tiers_stand_apart() -> None:
+def test_tiers_stand_apart():
     lines = results_table([result_samples.result(), result_samples.result(tier="large")]).splitlines()
     assert [line for line in lines if line.startswith("tier")] == ["tier small", "tier large"]
 
@@ -180,7 +175,7 @@ def test_tiers_stand_apart() -> None:
         (None, "writes: not verified: write-10u"),
     ],
 )
-def test_the_verdict_on_the_writes(verification: Verification | None, said: str) -> None:
+def test_the_verdict_on_the_writes(verification, said):
     assert said in " ".join(results_table([result_samples.result(verification=verification)]).split())
 
 
@@ -193,7 +188,7 @@ def test_the_verdict_on_the_writes(verification: Verification | None, said: str)
     st.text(max_size=200),
     st.floats(0, 1e6),
 )
-def test_no_line_is_wider_than_a_hundred_columns(failed: int, ok: int, name: str, note: str, gap: float) -> None:
+def test_no_line_is_wider_than_a_hundred_columns(failed, ok, name, note, gap):
     """However large the figures and whatever the names: only counts beyond 10^12 may push the columns further."""
     failed, ok = failed % 10**9, ok % 10**9
     outcome = result_samples.outcome(
@@ -209,14 +204,14 @@ def test_no_line_is_wider_than_a_hundred_columns(failed: int, ok: int, name: str
     assert all(len(line) <= 100 and line.isprintable() for line in table.splitlines()), table
 
 
-def test_timeouts_are_named_with_the_setting_that_makes_them() -> None:
+def test_timeouts_are_named_with_the_setting_that_makes_them():
     outcome = result_samples.outcome(requests=40, failures=40, failures_by_cause={Cause.TIMEOUT: 40}, writes_ok=0)
     slow = result_samples.result(outcome=outcome, request_timeout_s=2.5)
     assert "write-10u: 40 requests without an answer within 2.5 s (--request-timeout)" in results_table([slow])
     assert "--request-timeout" not in results_table([result_samples.result()])
 
 
-def test_the_durability_of_the_demo_clusters_writes_is_stated_below_its_figures() -> None:
+def test_the_durability_of_the_demo_clusters_writes_is_stated_below_its_figures():
     kernels, disks = "with the kernels of a majority", "on the disks of a majority of the nodes (--demo-fsync)"
     for fsync, expected, absent in ((False, kernels, disks), (True, disks, kernels)):
         table = results_table([result_samples.result(fsync=fsync)])
@@ -227,7 +222,7 @@ def test_the_durability_of_the_demo_clusters_writes_is_stated_below_its_figures(
     )
 
 
-def test_returns_and_nodes_without_reads_are_named_where_there_were_any() -> None:
+def test_returns_and_nodes_without_reads_are_named_where_there_were_any():
     availability = (NodeAvailability(result_samples.NODES[0], 5.25, 1, Basis.POLLS, 3),)
     quiet = NodeAvailability(result_samples.NODES[1], 0.0, 0, Basis.POLLS)
     found = result_samples.result(returns=(result_samples.node_return(),), availability=(*availability, quiet))
@@ -240,7 +235,7 @@ def test_returns_and_nodes_without_reads_are_named_where_there_were_any() -> Non
     assert "caught up after 0.11 s; the run ended before its cost was known" in " ".join(results_table([early]).split())
 
 
-def test_redirects_that_led_away_are_named_with_their_target() -> None:
+def test_redirects_that_led_away_are_named_with_their_target():
     texts = {"redirected away: 302 to http://foreign:80": 30, "redirected away: further texts": 10, "timeout": 90}
     outcome = result_samples.outcome(failures_by_cause={Cause.REDIRECTED_AWAY: 40}, error_texts=texts)
     said = "write-10u: 40 requests redirected to none of the nodes and not sent there, most by 302 to"

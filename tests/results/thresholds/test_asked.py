@@ -1,23 +1,19 @@
 """Where thresholds come from, which run each is for, and what is refused."""
 
-from __future__ import annotations
-
-from pathlib import Path
-
 import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.asked import asked_of, check, chosen_of, every_run, for_run
 from confman_tui.results.thresholds.listing import listing
 from confman_tui.results.thresholds.metrics import METRICS
-from confman_tui.settings import Resolved, resolve
+from confman_tui.settings import resolve
 from confman_tui.settings.resolution import Flags
 
 
 def resolved(
-    flags: Flags | None = None, environ: dict[str, str] | None = None, file: str = "", command: str = "bench",
-    folder: Path | None = None,
-) -> Resolved:  # fmt: skip
+    flags = None, environ = None, file = "", command = "bench",
+    folder = None,
+):  # fmt: skip
     path = None
     if folder is not None:
         path = folder / "config.toml"
@@ -25,7 +21,7 @@ def resolved(
     return resolve(command, flags or {}, environ or {}, path)
 
 
-def test_flag_beats_environment_beats_file(tmp_path: Path) -> None:
+def test_flag_beats_environment_beats_file(tmp_path):
     file = 'threshold = ["lost.count==0", "failures.rate<1%"]'
     environ = {"CONFMAN_BENCH_THRESHOLD": "write.p(99)<50ms, read.rps>1000"}
     flags: Flags = {"threshold": ["write.max<1s", "write.max<1s", "elections.count==0"]}
@@ -35,7 +31,7 @@ def test_flag_beats_environment_beats_file(tmp_path: Path) -> None:
     assert resolved({"threshold": ["off"]}, environ, file, folder=tmp_path).settings.thresholds == ()
 
 
-def test_a_table_by_scenario_in_the_settings_file(tmp_path: Path) -> None:
+def test_a_table_by_scenario_in_the_settings_file(tmp_path):
     file = """
     [threshold]
     all = "lost.count==0"
@@ -65,7 +61,7 @@ def test_a_table_by_scenario_in_the_settings_file(tmp_path: Path) -> None:
         ("threshold = '''a\nb'''", ["is not a threshold"]),
     ],
 )
-def test_a_wrong_file_names_itself_and_what_is_allowed(tmp_path: Path, file: str, named: list[str]) -> None:
+def test_a_wrong_file_names_itself_and_what_is_allowed(tmp_path, file, named):
     with pytest.raises(UsageError) as caught:
         check(resolved(file=file, folder=tmp_path))
     for word in (str(tmp_path / "config.toml"), *named):
@@ -91,7 +87,7 @@ def test_a_wrong_file_names_itself_and_what_is_allowed(tmp_path: Path, file: str
         ),
     ],
 )
-def test_one_sentence_for_what_can_not_be(flags: Flags, environ: dict[str, str], named: list[str]) -> None:
+def test_one_sentence_for_what_can_not_be(flags, environ, named):
     with pytest.raises(UsageError) as caught:
         check(resolved(flags, environ))
     for word in named:
@@ -99,17 +95,19 @@ def test_one_sentence_for_what_can_not_be(flags: Flags, environ: dict[str, str],
     assert caught.value.exit_code == 2
 
 
-def test_thresholds_for_other_scenarios_in_the_file_are_ignored(tmp_path: Path) -> None:
+def test_thresholds_for_other_scenarios_in_the_file_are_ignored(tmp_path):
     flags: Flags = {"headless": True, "scenario": ["read-1u"]}
     check(resolved(flags, file='threshold = "write-1u: write.p(99)<1"', folder=tmp_path))
     check(resolved({"threshold": ["write-1u: write.p(99)<1", "read-7u: read.rps>1"]}))
 
 
-def test_each_run_has_those_that_are_its_own() -> None:
+def test_each_run_has_those_that_are_its_own():
     texts = ["write.p(99)<50ms", "read.p(99)<5ms", "write-10u: write.max<1s", "read-50u: read.max<1s", "lost.count==0"]
     asked = asked_of(resolved({"threshold": texts}).settings)
 
-    def of(scenario: str, users: int, share: float, chosen: tuple[str, ...] = every_run()) -> list[str]:
+    every = every_run()
+
+    def of(scenario, users, share, chosen=every):
         return [str(one) for one in for_run(asked, scenario, users, share, chosen)]
 
     assert of("write-10u", 10, 1.0) == [texts[0], texts[2], texts[4]]
@@ -122,14 +120,14 @@ def test_each_run_has_those_that_are_its_own() -> None:
     assert of("read-1u", 1, 0.0, ("read-1u", "read-10u")) == [texts[0], texts[1], texts[4]]
 
 
-def test_the_scenarios_to_run() -> None:
+def test_the_scenarios_to_run():
     assert chosen_of(resolved().settings) == every_run()
     assert chosen_of(resolved({"headless": True, "scenario": ["read-1u"]}).settings) == ("read-1u",)
     assert chosen_of(resolved({"demo": True}, command="drill").settings) == ("drill",)
     assert chosen_of(resolved({"demo": True}, command="sweep").settings) == ("read-1u", "write-1u")
 
 
-def test_the_list_names_every_metric_in_100_columns() -> None:
+def test_the_list_names_every_metric_in_100_columns():
     lines = listing().splitlines()
     assert max(map(len, lines)) <= 100
     for metric in METRICS:

@@ -1,7 +1,5 @@
 """How thresholds end, by the result of a run."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 
@@ -17,7 +15,7 @@ from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.files.series_files import read_series, save_series
 from confman_tui.results.late_phantoms import drill_with_late, result_with_late
-from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResult, ThresholdState
+from confman_tui.results.model import DrillEnded, ThresholdState
 from confman_tui.results.statistics.repeats import combined
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.results_table import results_table
@@ -35,11 +33,11 @@ STALE = ReadsVerdict(reads=711, registers=3, linearizable=False, stale=3, oldest
 RESULT = result_samples.result(verification=KEPT, reads_verdict=STALE)
 
 
-def judged(text: str, result: ScenarioResult = RESULT) -> ThresholdResult:
+def judged(text, result=RESULT):
     return final(parse(text), result)
 
 
-def mixed() -> ScenarioResult:
+def mixed():
     """Reads of 1 to 1,000 µs in steps of 1, and 100 writes of 10 to 1,000 ms."""
     from collections import Counter
 
@@ -83,13 +81,13 @@ def mixed() -> ScenarioResult:
         ("reads.stale.count==0", ThresholdState.BROKEN, 3),
     ],
 )
-def test_a_run_of_writes(text: str, state: ThresholdState, value: float) -> None:
+def test_a_run_of_writes(text, state, value):
     ended = judged(text)
     assert ended.state is state
     assert ended.value == pytest.approx(value)
 
 
-def test_reads_and_writes_of_a_mixed_run_apart() -> None:
+def test_reads_and_writes_of_a_mixed_run_apart():
     result = mixed()
     for text, exact in [
         ("read.p(99)<1", 990),
@@ -108,7 +106,7 @@ def test_reads_and_writes_of_a_mixed_run_apart() -> None:
     assert judged("write.failures.rate<1%", result).value == pytest.approx(8 / 108)
 
 
-def test_many_thresholds_read_a_histogram_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_many_thresholds_read_a_histogram_once(monkeypatch):
     decoded = []
     evaluation._slots.cache_clear()
     monkeypatch.setattr(evaluation, "slots_of", lambda text: decoded.append(text) or slots_of(text))
@@ -141,7 +139,7 @@ def test_many_thresholds_read_a_histogram_once(monkeypatch: pytest.MonkeyPatch) 
         ("reads.stale.count==0", replace(RESULT, reads_verdict=ReadsVerdict(note="too few reads")), "too few reads"),
     ],
 )
-def test_a_threshold_without_data_is_unknown_and_fails(text: str, result: ScenarioResult, why: str) -> None:
+def test_a_threshold_without_data_is_unknown_and_fails(text, result, why):
     ended = judged(text, result)
     assert (ended.state, ended.value) == (ThresholdState.UNKNOWN, None)
     assert ended.failed
@@ -151,19 +149,19 @@ def test_a_threshold_without_data_is_unknown_and_fails(text: str, result: Scenar
     assert reason.text.startswith(f"threshold {text} is unknown: ")
 
 
-def test_a_lost_write_is_known_even_where_not_all_could_be_judged() -> None:
+def test_a_lost_write_is_known_even_where_not_all_could_be_judged():
     broken = replace(RESULT, verification=replace(KEPT, unread=3, lost=2))
     assert judged("lost.count==0", broken).state is ThresholdState.BROKEN
 
 
-def test_no_stale_read_is_none_where_enough_was_read() -> None:
+def test_no_stale_read_is_none_where_enough_was_read():
     fresh = replace(RESULT, reads_verdict=ReadsVerdict(reads=711, registers=3, enough=True, note="the search gave up"))
     assert judged("reads.stale.max<500ms", fresh).value == judged("reads.stale.count==0", fresh).value == 0
     few = replace(RESULT, reads_verdict=replace(STALE, enough=False))
     assert judged("reads.stale.max<400ms", few).state is ThresholdState.BROKEN
 
 
-def test_no_outage_is_zero_unless_there_were_no_writes() -> None:
+def test_no_outage_is_zero_unless_there_were_no_writes():
     calm = replace(RESULT, elections=(), outages=())
     assert judged("unavailable.max<5s", calm).value == 0.0
     reads = result_samples.run(100.0)
@@ -172,7 +170,7 @@ def test_no_outage_is_zero_unless_there_were_no_writes() -> None:
     assert judged("unavailable.max<5s", blind).state is ThresholdState.UNKNOWN
 
 
-def test_each_that_was_not_held_is_a_reason_of_its_own() -> None:
+def test_each_that_was_not_held_is_a_reason_of_its_own():
     ended = tuple(map(judged, ("write.p(99)<50ms", "failures.rate<1%", "elections.count==0")))
     reasons = verdict_of(replace(RESULT, thresholds=ended)).reasons
     assert [(reason.code, reason.text) for reason in reasons] == [
@@ -182,7 +180,7 @@ def test_each_that_was_not_held_is_a_reason_of_its_own() -> None:
     assert count_words(ended) == "2 of 3 thresholds broken"
 
 
-def test_table_and_json_hold_them_and_old_files_load() -> None:
+def test_table_and_json_hold_them_and_old_files_load():
     ended = tuple(map(judged, ("write.p(99)<50ms", "failures.rate<1%", "read.p(99)<5ms")))
     result = replace(RESULT, thresholds=ended)
     table = results_table([result])
@@ -205,7 +203,7 @@ def test_table_and_json_hold_them_and_old_files_load() -> None:
     assert "thresholds" not in results_table([RESULT])
 
 
-def test_of_repeated_runs_the_worst_counts() -> None:
+def test_of_repeated_runs_the_worst_counts():
     slow = replace(RESULT, thresholds=(judged("write.p(99)<50ms"), judged("lost.count==0")))
     fast_outcome = replace(RESULT.outcome, p99_us=40_000)
     fast = replace(RESULT, outcome=fast_outcome)
@@ -216,7 +214,7 @@ def test_of_repeated_runs_the_worst_counts() -> None:
         assert whole.thresholds[0].value == 110_400
 
 
-def test_late_phantoms_are_judged_again() -> None:
+def test_late_phantoms_are_judged_again():
     result = replace(RESULT, thresholds=(judged("phantom.count==0"), judged("write.p(99)<50ms")))
     late = result_with_late(result, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
     assert [one.state for one in late.thresholds] == [ThresholdState.BROKEN, ThresholdState.BROKEN]
@@ -241,20 +239,18 @@ def test_late_phantoms_are_judged_again() -> None:
         ("lost.count==0", 1234, "1,234"),
     ],
 )
-def test_a_value_has_its_unit_and_never_looks_like_the_limit_that_it_is_not(
-    text: str, value: float, words: str
-) -> None:
+def test_a_value_has_its_unit_and_never_looks_like_the_limit_that_it_is_not(text, value, words):
     threshold = parse(text)
     assert value_words(value, threshold.measured_in, threshold.limit) == words
 
 
-def test_text_of_a_damaged_file_is_one_line() -> None:
+def test_text_of_a_damaged_file_is_one_line():
     odd = replace(judged("lost.count==0"), expression="x\n\x1b[31m", why="y\nz", state=ThresholdState.UNKNOWN)
     for words in (threshold_line(odd), failure_words(odd)):
         assert words.isprintable()
 
 
-def test_a_drill_shows_thresholds_in_its_verdict_its_table_and_its_document() -> None:
+def test_a_drill_shows_thresholds_in_its_verdict_its_table_and_its_document():
     thresholds = tuple(map(judged, ("unavailable.max<1s", "lost.count==0")))
     load = replace(RESULT, name="drill", thresholds=thresholds, reads_verdict=None)
     ended = with_load(DrillEnded((), KEPT, "1 of 1 rounds judged"), load)
@@ -266,7 +262,7 @@ def test_a_drill_shows_thresholds_in_its_verdict_its_table_and_its_document() ->
     assert late.thresholds == ended.thresholds
 
 
-def test_a_series_shows_the_thresholds_of_each_step(tmp_path: Path) -> None:
+def test_a_series_shows_the_thresholds_of_each_step(tmp_path):
     series = result_samples.user_series({1: 100.0, 10: 900.0})
     points = tuple(
         replace(point, results=tuple(replace(one, thresholds=(judged("read.rps>500", one),)) for one in point.results))
@@ -289,7 +285,7 @@ def test_a_series_shows_the_thresholds_of_each_step(tmp_path: Path) -> None:
         ("elections.count<=2", ThresholdState.HELD, 2.0),
     ],
 )
-def test_elections_count_by_cause(text: str, state: ThresholdState, value: float) -> None:
+def test_elections_count_by_cause(text, state, value):
     ours = result_samples.election(cause=ElectionCause.INJECTED)
     late = result_samples.election(fault=None, cause=ElectionCause.SPURIOUS)
     stall = result_samples.election(term_after=6)
@@ -297,7 +293,7 @@ def test_elections_count_by_cause(text: str, state: ThresholdState, value: float
     assert (ended.state, ended.value) == (state, value)
 
 
-def test_undetermined_causes_leave_a_threshold_unjudged() -> None:
+def test_undetermined_causes_leave_a_threshold_unjudged():
     ended = judged("elections.spurious==0")
     assert (ended.state, ended.why) == (ThresholdState.UNKNOWN, "the causes of its elections were not judged")
     assert judged("elections.spurious==0", replace(RESULT, elections=())).state is ThresholdState.HELD

@@ -1,7 +1,5 @@
 """What is a threshold and what is none; k6's expressions, from its documentation, on our metrics."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 import pytest
@@ -38,9 +36,7 @@ K6_VALID = [
 
 
 @pytest.mark.parametrize(("metric", "text", "aggregation", "percent", "sign", "amount"), K6_VALID)
-def test_k6s_expressions_are_accepted_for_these_metrics(
-    metric: str, text: str, aggregation: str, percent: float | None, sign: str, amount: str
-) -> None:
+def test_k6s_expressions_are_accepted_for_these_metrics(metric, text, aggregation, percent, sign, amount):
     assert parse(f"{metric}.{text.lstrip()}") == Threshold(metric, aggregation, sign, Decimal(amount), percent=percent)
 
 
@@ -66,7 +62,7 @@ def test_k6s_expressions_are_accepted_for_these_metrics(
         ("", 10),
     ],
 )
-def test_expressions_that_k6_refuses_are_refused_at_their_column(text: str, column: int) -> None:
+def test_expressions_that_k6_refuses_are_refused_at_their_column(text, column):
     with pytest.raises(ThresholdError, match=f"column {column} ") as caught:
         parse(f"requests.{text}")
     assert caught.value.column == column
@@ -92,12 +88,12 @@ def test_expressions_that_k6_refuses_are_refused_at_their_column(text: str, colu
         ("elections.first_write.p(95)<3s", 3, Unit.SECONDS),
     ],
 )
-def test_units(text: str, limit: float, unit: Unit) -> None:
+def test_units(text, limit, unit):
     threshold = parse(text)
     assert (threshold.limit, threshold.measured_in) == (limit, unit)
 
 
-def test_window_scenario_and_abort() -> None:
+def test_window_scenario_and_abort():
     threshold = parse(" write-10u : write . p( 99.9 ) [ 10 s ]".replace("[ 10 s ]", "[10 s]") + " <= 80 ms  abort ")
     assert (threshold.window_s, threshold.scenario, threshold.abort) == (10, "write-10u", True)
     assert str(threshold) == "write-10u: write.p(99.9)[10s]<=80ms abort"
@@ -140,7 +136,7 @@ def test_window_scenario_and_abort() -> None:
         ("write.p(99)<-1", 13, ["a number"]),
     ],
 )
-def test_an_error_points_at_its_column_and_lists_what_is_allowed(text: str, column: int, named: list[str]) -> None:
+def test_an_error_points_at_its_column_and_lists_what_is_allowed(text, column, named):
     with pytest.raises(ThresholdError) as caught:
         parse(text)
     assert caught.value.column == column, str(caught.value)
@@ -149,7 +145,7 @@ def test_an_error_points_at_its_column_and_lists_what_is_allowed(text: str, colu
 
 
 @st.composite
-def thresholds(draw: st.DrawFn) -> Threshold:
+def thresholds(draw):
     """Any that can be written."""
     metric: Metric = draw(st.sampled_from(METRICS))
     aggregation = draw(st.sampled_from(sorted(metric.units)))
@@ -171,13 +167,13 @@ def thresholds(draw: st.DrawFn) -> Threshold:
 
 
 @given(thresholds())
-def test_a_written_expression_is_read_back(threshold: Threshold) -> None:
+def test_a_written_expression_is_read_back(threshold):
     assert parse(str(threshold)) == threshold
     assert str(parse(str(threshold))) == str(threshold)
 
 
 @given(st.text(max_size=40) | st.from_regex(r"[a-z.()<>=\[\]0-9%: ]{0,30}", fullmatch=True))
-def test_any_text_is_a_threshold_or_an_error_with_a_column_in_it(text: str) -> None:
+def test_any_text_is_a_threshold_or_an_error_with_a_column_in_it(text):
     error: ThresholdError | None = None
     try:
         threshold = parse(text)

@@ -1,19 +1,16 @@
 """Thresholds while a run goes on: what stands, what is not yet, what a window broke, and what ends the run."""
 
-from __future__ import annotations
-
 from collections import Counter
-from collections.abc import Sequence
 from dataclasses import replace
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.elections import Election, WriteWindow
+from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.percentiles import percentile
-from confman_tui.load.run_model import Cause, SecondSample
+from confman_tui.load.run_model import Cause
 from confman_tui.results.model import Outage, ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.live import LiveThresholds, seconds_without_writes
@@ -28,9 +25,7 @@ OPEN, HELD, BROKEN, UNKNOWN = (
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 
 
-def second(
-    number: int, writes: Sequence[int] = (), reads: Sequence[int] = (), failed: int = 0, **changes: object
-) -> SecondSample:
+def second(number, writes=(), reads=(), failed=0, **changes):
     """The second of that number, from 0, with these latencies in µs."""
     plain = result_samples.sample(
         number,
@@ -48,20 +43,20 @@ def second(
 class Run:
     """Thresholds, and the seconds that they are given."""
 
-    def __init__(self, *texts: str) -> None:
+    def __init__(self, *texts):
         self.live = LiveThresholds([parse(text) for text in texts])
         self.number = 0
         self.news: list[ThresholdResult] = []
 
     def second(
         self,
-        writes: Sequence[int] = (),
-        reads: Sequence[int] = (),
-        failed: int = 0,
-        outages: Sequence[float] = (),
-        elections: Sequence[Election] = (),
-        **changes: object,
-    ) -> list[ThresholdState]:
+        writes=(),
+        reads=(),
+        failed=0,
+        outages=(),
+        elections=(),
+        **changes,
+    ):
         """How each stands after one more."""
         sample = second(self.number, writes, reads, failed, **changes)
         self.news += self.live.second(sample, outages, elections)
@@ -69,7 +64,7 @@ class Run:
         return [one.state for one in self.live.standing]
 
 
-def test_nothing_is_judged_before_there_is_something_to_judge() -> None:
+def test_nothing_is_judged_before_there_is_something_to_judge():
     run = Run("write.p(99)<50ms", "lost.count==0", "read.rps>1", "failures.rate<1%", "elections.count==0")
     assert [one.state for one in run.live.standing] == [OPEN] * 5
     assert run.second() == [OPEN, OPEN, OPEN, OPEN, HELD]
@@ -77,7 +72,7 @@ def test_nothing_is_judged_before_there_is_something_to_judge() -> None:
     assert run.second([10_000], reads=[1] * 9) == [HELD, OPEN, HELD, HELD, HELD]
 
 
-def test_the_first_seconds_do_not_break_what_can_recover() -> None:
+def test_the_first_seconds_do_not_break_what_can_recover():
     run = Run("write.p(99)<50ms abort", "write.max<50ms")
     assert run.second([90_000]) == [OPEN, BROKEN]
     assert run.live.standing[0].value == 90_000
@@ -85,7 +80,7 @@ def test_the_first_seconds_do_not_break_what_can_recover() -> None:
     assert run.second([10_000] * 99) == [HELD, BROKEN]
 
 
-def test_counts_that_are_to_be_reached_are_not_yet_broken() -> None:
+def test_counts_that_are_to_be_reached_are_not_yet_broken():
     run = Run("write.count>=3", "write.count==3", "write.count<=3")
     assert run.second([1, 1]) == [OPEN, OPEN, HELD]
     assert run.second([1]) == [HELD, HELD, HELD]
@@ -94,13 +89,13 @@ def test_counts_that_are_to_be_reached_are_not_yet_broken() -> None:
     assert [one.state for one in ended] == [BROKEN, BROKEN, HELD], "the result decides"
 
 
-def test_the_warm_up_counts_for_nothing() -> None:
+def test_the_warm_up_counts_for_nothing():
     run = Run("write.max<50ms", "write.p(99)[1s]<50ms")
     assert run.second([90_000], warmup=True) == [OPEN, OPEN]
     assert run.second([10_000]) == [HELD, HELD]
 
 
-def test_a_window_is_judged_when_it_is_full_and_each_second_anew() -> None:
+def test_a_window_is_judged_when_it_is_full_and_each_second_anew():
     run = Run("write.p(99)[3s]<50ms")
     assert run.second([90_000]) == [OPEN]
     assert run.second([10_000] * 9) == [OPEN]
@@ -115,7 +110,7 @@ def test_a_window_is_judged_when_it_is_full_and_each_second_anew() -> None:
     assert len(run.news) == 1, "reported once"
 
 
-def test_the_worst_window_is_the_value_that_it_ends_with() -> None:
+def test_the_worst_window_is_the_value_that_it_ends_with():
     run = Run("write.rps[2s]>1", "write.p(50)[2s]<1s")
     for writes in ([1] * 9, [1] * 3, [500] * 5, [1] * 9):
         run.second(writes)
@@ -125,7 +120,7 @@ def test_the_worst_window_is_the_value_that_it_ends_with() -> None:
     assert ended[1].value == 500
 
 
-def test_a_window_that_was_never_full_or_had_nothing_to_judge_is_unknown() -> None:
+def test_a_window_that_was_never_full_or_had_nothing_to_judge_is_unknown():
     run = Run("write.p(99)[3s]<50ms", "write.p(99)[1s]<50ms", "write.rps[1s]>=0", "failures.rate[2s]<1%")
     run.second([1])
     run.second([])
@@ -136,7 +131,7 @@ def test_a_window_that_was_never_full_or_had_nothing_to_judge_is_unknown() -> No
     assert ended[1].why == "nothing to judge in 1 of 2 windows"
 
 
-def test_a_throughput_of_none_breaks_a_window() -> None:
+def test_a_throughput_of_none_breaks_a_window():
     run = Run("write.rps[1s]>5")
     assert run.second([1] * 9) == [HELD]
     assert run.second() == [BROKEN]
@@ -150,7 +145,7 @@ def test_a_throughput_of_none_breaks_a_window() -> None:
     st.integers(1, 5),
     st.sampled_from([50.0, 90.0, 99.0, 99.9]),
 )
-def test_a_windows_figures_are_exact(seconds: list[tuple[list[int], list[int]]], window_s: int, percent: float) -> None:
+def test_a_windows_figures_are_exact(seconds, window_s, percent):
     figures = (f"p({percent:g})", "max", "min", "avg")
     run = Run(*(f"{kind}.{what}[{window_s}s]>0us" for kind in ("write", "read", "requests") for what in figures))
     for number, (writes, reads) in enumerate(seconds, start=1):
@@ -165,14 +160,14 @@ def test_a_windows_figures_are_exact(seconds: list[tuple[list[int], list[int]]],
             assert values[4 * at : 4 * at + 4] == [None if one is None else pytest.approx(one) for one in exact]
 
 
-def test_over_the_run_reads_and_writes_stand_apart() -> None:
+def test_over_the_run_reads_and_writes_stand_apart():
     run = Run("write.p(99)>0", "read.p(99)>0", "read.avg>0", "requests.min>0")
     for _ in range(3):
         run.second([1000, 1000], [100, 200])
     assert [one.value for one in run.live.standing] == [1000, 200, 150, 100]
 
 
-def test_abort_ends_the_run_once_and_stays_broken() -> None:
+def test_abort_ends_the_run_once_and_stays_broken():
     run = Run("failures.rate<10%", "write.p(99)<50ms abort")
     run.second([10_000])
     run.second([10_000])
@@ -188,7 +183,7 @@ def test_abort_ends_the_run_once_and_stays_broken() -> None:
     assert [(one.state, one.aborted) for one in ended] == [(HELD, False), (BROKEN, True)]
 
 
-def test_elections_and_outages_as_they_come() -> None:
+def test_elections_and_outages_as_they_come():
     run = Run("elections.count==0", "unavailable.max<1s", "unavailable.total<3s", "elections.serving.max<1s")
     assert run.second([1]) == [HELD, HELD, HELD, OPEN]
     stalled = result_samples.election(term_after=6)
@@ -201,7 +196,7 @@ def test_elections_and_outages_as_they_come() -> None:
     assert [one.value for one in ended] == [1, pytest.approx(1.62), pytest.approx(2.52), pytest.approx(1.43)]
 
 
-def test_the_stretches_without_writes_of_a_run() -> None:
+def test_the_stretches_without_writes_of_a_run():
     began, ended = 100.0, 115.0
     windows = [
         WriteWindow(90.0, 99.0, 0.1),

@@ -1,10 +1,7 @@
 """Axes, ticks, scales, lanes, strips and graphs: what stands where."""
 
-from __future__ import annotations
-
 import colorsys
 import math
-from collections.abc import Sequence
 from dataclasses import replace
 from itertools import combinations, pairwise
 
@@ -15,7 +12,7 @@ from rich.style import Style
 
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import NodeState
-from confman_tui.load.run_model import Cause, SecondSample
+from confman_tui.load.run_model import Cause
 from confman_tui.results.graphs.model import Axis
 from confman_tui.results.graphs.ticks import log_ceil, log_floor, log_ticks, milliseconds_label, nice_step, rate_label
 from confman_tui.session import events
@@ -26,31 +23,28 @@ from confman_tui.tui.charts.grid import Grid
 from confman_tui.tui.charts.lanes import Lanes, fit_label
 from confman_tui.tui.charts.palette import CAUSE_ROLES, LANE_GLYPHS, STATE_GLYPHS, role_colors, term_color
 from confman_tui.tui.charts.spark import sparkline
-from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.charts.strips import Picture, Row, changed_spans, row_of
 from confman_tui.tui.charts.ticks import LinearScale, LogScale, linear_top
 from confman_tui.tui.history.history import History
 from tests.support.chart_history import NODES, SAMPLE, T0, Feed, view
 from tests.support.colour_vision import EYES, GROUNDS, contrast, distance
 
-Run = tuple[list[float], list[float]]
-
 NAMES = {NODES[0]: ":6100", NODES[1]: ":6200", NODES[2]: ":6300"}
 
 
-def filled(seconds: float, **options: float) -> History:
+def filled(seconds, **options):
     history = History()
     for event in Feed(T0, **options).until(T0 + seconds):  # type: ignore[arg-type]
         history.apply(event)
     return history
 
 
-def text_of(spec: GraphSpec | None) -> list[str]:
+def text_of(spec):
     assert spec is not None
     return ["".join(str(part) for part in row[::2]) for row in draw(spec)]
 
 
-def lane_texts(history: History, axis: TimeAxis, width: int = 120, cursor: int | None = None) -> list[str]:
+def lane_texts(history, axis, width=120, cursor=None):
     numbers: dict[str, int] = {}
     rows = Lanes().rows(axis, history, NAMES, width, lambda role: numbers.setdefault(role, len(numbers)), cursor)
     return ["".join(str(part) for part in row[::2]).replace("\u00a0", " ") for row in rows]
@@ -59,7 +53,7 @@ def lane_texts(history: History, axis: TimeAxis, width: int = 120, cursor: int |
 # The axis
 
 
-def test_a_live_axis_moves_in_steps_and_never_ends_before_now() -> None:
+def test_a_live_axis_moves_in_steps_and_never_ends_before_now():
     window = TimeWindow(60.0)
     ends = {window.axis(T0 + tenth / 10).end for tenth in range(100)}
     assert len(ends) <= 6
@@ -69,7 +63,7 @@ def test_a_live_axis_moves_in_steps_and_never_ends_before_now() -> None:
         assert axis.span == 60.0
 
 
-def test_zoom_goes_from_fifteen_seconds_to_ten_minutes() -> None:
+def test_zoom_goes_from_fifteen_seconds_to_ten_minutes():
     window = TimeWindow()
     seen = [window.span]
     while window.zoom_in():
@@ -82,7 +76,7 @@ def test_zoom_goes_from_fifteen_seconds_to_ten_minutes() -> None:
         TimeWindow(17.0)
 
 
-def test_scrolling_back_stays_there_and_arriving_at_now_is_live_again() -> None:
+def test_scrolling_back_stays_there_and_arriving_at_now_is_live_again():
     window = TimeWindow()
     now = T0 + 1_000
     window.scroll(-0.5, now)
@@ -98,7 +92,7 @@ def test_scrolling_back_stays_there_and_arriving_at_now_is_live_again() -> None:
     assert window.live
 
 
-def test_a_held_window_stands_still_until_it_is_released() -> None:
+def test_a_held_window_stands_still_until_it_is_released():
     window = TimeWindow()
     before = window.axis(T0 + 100)
     window.hold(T0 + 100)
@@ -113,7 +107,7 @@ def test_a_held_window_stands_still_until_it_is_released() -> None:
 
 @pytest.mark.parametrize("span", SPANS)
 @pytest.mark.parametrize("columns", [20, 50, 110, 190])
-def test_time_labels_have_room_and_end_with_now(span: float, columns: int) -> None:
+def test_time_labels_have_room_and_end_with_now(span, columns):
     axis = TimeWindow(span).axis(T0)
     ticks = time_ticks(axis, columns)
     assert ticks[-1] == (span, "now")
@@ -128,7 +122,7 @@ def test_time_labels_have_room_and_end_with_now(span: float, columns: int) -> No
 
 
 @given(st.floats(0.001, 1e9), st.integers(1, 12))
-def test_steps_are_round(span: float, most: int) -> None:
+def test_steps_are_round(span, most):
     step = nice_step(span, most)
     mantissa = step / 10 ** math.floor(math.log10(step) + 1e-9)
     assert min(abs(mantissa - round_one) for round_one in (1, 2, 5, 10)) < 1e-6
@@ -136,7 +130,7 @@ def test_steps_are_round(span: float, most: int) -> None:
 
 
 @given(st.floats(0, 1e7), st.integers(1, 8))
-def test_a_linear_axis_holds_its_values(highest: float, most: int) -> None:
+def test_a_linear_axis_holds_its_values(highest, most):
     top, step = linear_top(highest, most)
     assert top >= highest
     ticks = [value for value, _ in Axis(0, top).ticks(most)]
@@ -146,7 +140,7 @@ def test_a_linear_axis_holds_its_values(highest: float, most: int) -> None:
 
 
 @given(st.floats(0.01, 1e5), st.floats(1, 1e4))
-def test_a_logarithmic_axis_holds_its_values_with_round_ends(low: float, factor: float) -> None:
+def test_a_logarithmic_axis_holds_its_values_with_round_ends(low, factor):
     bottom, top = log_floor(low), log_ceil(low * factor)
     assert bottom <= low * (1 + 1e-9)
     assert top >= low * factor * (1 - 1e-9)
@@ -156,12 +150,12 @@ def test_a_logarithmic_axis_holds_its_values_with_round_ends(low: float, factor:
     assert all(bottom * 0.999 <= tick <= top * 1.001 for tick in ticks)
 
 
-def test_labels_have_units() -> None:
+def test_labels_have_units():
     assert [rate_label(value) for value in (0, 250, 1_500, 20_000)] == ["0", "250", "1.5k", "20k"]
     assert [milliseconds_label(value) for value in (0.5, 20, 1_000, 2_000)] == ["0.5", "20", "1s", "2s"]
 
 
-def test_a_scale_grows_at_once_and_shrinks_late() -> None:
+def test_a_scale_grows_at_once_and_shrinks_late():
     scale = LinearScale(patience_s=8)
     assert scale.fit(200, 5, 0) == 200
     assert scale.fit(460, 5, 1) == 500
@@ -171,7 +165,7 @@ def test_a_scale_grows_at_once_and_shrinks_late() -> None:
     assert scale.fit(190, 5, 19) == 200
 
 
-def test_a_logarithmic_scale_grows_at_once_and_shrinks_late() -> None:
+def test_a_logarithmic_scale_grows_at_once_and_shrinks_late():
     scale = LogScale(patience_s=8)
     assert scale.fit(21, 180, 0) == (20, 200)
     assert scale.fit(21, 1_700, 1) == (20, 2_000)
@@ -183,7 +177,7 @@ def test_a_logarithmic_scale_grows_at_once_and_shrinks_late() -> None:
 # Lanes
 
 
-def test_lanes_show_the_story_of_an_election_without_colour() -> None:
+def test_lanes_show_the_story_of_an_election_without_colour():
     history = filled(40)
     axis = TimeWindow(30.0).axis(T0 + 25)
     first, second, third, writes, terms = lane_texts(history, axis)
@@ -199,7 +193,7 @@ def test_lanes_show_the_story_of_an_election_without_colour() -> None:
     assert "7 ★ :6200" in terms
 
 
-def test_the_length_of_a_window_stands_in_it() -> None:
+def test_the_length_of_a_window_stands_in_it():
     history = History()
     history.apply(events.ConfigurationChanged("small", 5, 20, 1024, None, None, NODES[0], NODES, True))
     for slot in range(200):
@@ -216,7 +210,7 @@ def test_the_length_of_a_window_stands_in_it() -> None:
     assert "6.2" not in far, "a text of four cells would look like 44 seconds"
 
 
-def test_not_probed_is_neither_success_nor_outage() -> None:
+def test_not_probed_is_neither_success_nor_outage():
     history = History()
     history.apply(events.ConfigurationChanged("small", 5, 20, 1024, None, None, NODES[0], NODES, True))
     for second in range(10):
@@ -229,14 +223,14 @@ def test_not_probed_is_neither_success_nor_outage() -> None:
     assert "▒" not in lane
 
 
-def test_a_short_outage_does_not_vanish_when_zoomed_out() -> None:
+def test_a_short_outage_does_not_vanish_when_zoomed_out():
     history = filled(300, election_every=120.0)
     lanes = lane_texts(history, TimeWindow(600.0).axis(T0 + 300), width=80)
     assert "╳" in "".join(lanes[:3])
     assert "▒" in lanes[3]
 
 
-def test_cells_keep_their_content_while_the_axis_moves() -> None:
+def test_cells_keep_their_content_while_the_axis_moves():
     history = filled(120)
     one, other = (TimeWindow(60.0).axis(T0 + at) for at in (100.1, 102.1))
     cell = 60 / 113
@@ -249,25 +243,25 @@ def test_cells_keep_their_content_while_the_axis_moves() -> None:
 @pytest.mark.heavy
 @pytest.mark.parametrize("width", [20, 28, 60, 120, 200])
 @pytest.mark.parametrize("span", SPANS)
-def test_lanes_have_the_width_asked_for(width: int, span: float) -> None:
+def test_lanes_have_the_width_asked_for(width, span):
     history = filled(90)
     for line in lane_texts(history, TimeWindow(span).axis(T0 + 90), width, cursor=5):
         assert len(line) == width
 
 
-def test_labels_of_wide_names_are_plain_cells() -> None:
+def test_labels_of_wide_names_are_plain_cells():
     assert fit_label("\x1b[2J:6100", 8) == "…J:6100 "
     assert fit_label("日本", 8) == "??      "
 
 
-def test_every_state_has_its_own_glyph_in_cards() -> None:
+def test_every_state_has_its_own_glyph_in_cards():
     assert set(STATE_GLYPHS) == set(NodeState) == set(LANE_GLYPHS)
     assert len(set(STATE_GLYPHS.values())) == len(NodeState)
 
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("width", [40, 57, 70, 111])
-def test_an_outage_is_as_wide_wherever_it_lies_and_hides_no_write_that_was_served(width: int) -> None:
+def test_an_outage_is_as_wide_wherever_it_lies_and_hides_no_write_that_was_served(width):
     history = History()
     history.apply(events.ConfigurationChanged("small", 5, 20, 1024, None, None, NODES[0], NODES, True))
     for second in range(60):
@@ -292,7 +286,7 @@ def test_an_outage_is_as_wide_wherever_it_lies_and_hides_no_write_that_was_serve
         assert not set(counted) & set("0123456789.s"), "no label over writes that were served"
 
 
-def test_a_wide_outage_has_its_length_inside() -> None:
+def test_a_wide_outage_has_its_length_inside():
     history = History()
     for second in range(30):
         sample = replace(SAMPLE, start=T0 + second, end=T0 + second + 1, failed={}, writes_ok=100)
@@ -303,7 +297,7 @@ def test_a_wide_outage_has_its_length_inside() -> None:
     assert not any("▮" in line for line in lines)
 
 
-def test_an_outage_that_has_just_begun_has_no_length_yet() -> None:
+def test_an_outage_that_has_just_begun_has_no_length_yet():
     history = filled(20)
     for seconds, labelled in ((0.07, False), (0.9, True)):
         history.apply(events.WritesAcknowledged((), T0 + 20 + seconds, WriteWindow(T0 + 20, None, 0.05)))
@@ -311,7 +305,7 @@ def test_an_outage_that_has_just_begun_has_no_length_yet() -> None:
         assert any(f"▮{seconds:.2f}s" in line for line in lines) is labelled
 
 
-def test_a_scenarios_name_lies_on_no_other_label() -> None:
+def test_a_scenarios_name_lies_on_no_other_label():
     for start in range(24, 44):
         history = History()
         for second in range(60):
@@ -324,7 +318,7 @@ def test_a_scenarios_name_lies_on_no_other_label() -> None:
         assert not any("drill1" in line or "drill▮" in line or "sdrill" in line for line in lines), start
 
 
-def test_areas_are_solid_and_lines_thin() -> None:
+def test_areas_are_solid_and_lines_thin():
     history = filled(40)
     axis = TimeWindow(60.0).axis(T0 + 40)
     dots = {chr(code) for code in range(0x2801, 0x2900)}
@@ -336,7 +330,7 @@ def test_areas_are_solid_and_lines_thin() -> None:
     assert latency & set("▀▄▌▐▖▗▘▝▙▛▜▟"), "and p99 is bold"
 
 
-def test_the_scale_follows_what_is_to_be_seen() -> None:
+def test_the_scale_follows_what_is_to_be_seen():
     history = History()
     for second in range(300):
         ok = 4_000 if second < 100 else 90
@@ -357,10 +351,10 @@ def test_the_scale_follows_what_is_to_be_seen() -> None:
 
 
 @pytest.mark.parametrize("dark", [True, False])
-def test_a_colour_means_one_thing(dark: bool) -> None:
+def test_a_colour_means_one_thing(dark):
     colors = role_colors(dark)
 
-    def hue(color: str) -> float | None:
+    def hue(color):
         red, green, blue = (int(color[at : at + 2], 16) / 255 for at in (1, 3, 5))
         strong = max(red, green, blue) - min(red, green, blue) > 0.1
         return colorsys.rgb_to_hls(red, green, blue)[0] * 360 if strong else None
@@ -379,7 +373,7 @@ def test_a_colour_means_one_thing(dark: bool) -> None:
     assert term_color(1, dark) == term_color(3, dark) != term_color(2, dark)
 
 
-def test_following_terms_differ_in_colour() -> None:
+def test_following_terms_differ_in_colour():
     for dark in (True, False):
         for term in range(12):
             assert term_color(term, dark) != term_color(term + 1, dark)
@@ -392,7 +386,7 @@ cells = st.lists(st.tuples(st.sampled_from("ab ░"), st.integers(0, 3)), min_si
 
 
 @given(cells, cells)
-def test_changes_are_found(old: list[tuple[str, int]], new: list[tuple[str, int]]) -> None:
+def test_changes_are_found(old, new):
     size = min(len(old), len(new))
     old, new = old[:size], new[:size]
     before, after = (row_of([c for c, _ in row], [s for _, s in row]) for row in (old, new))
@@ -408,7 +402,7 @@ def test_changes_are_found(old: list[tuple[str, int]], new: list[tuple[str, int]
     assert sum(len(str(part)) for part in after[::2]) == size
 
 
-def test_a_picture_gives_only_what_changed() -> None:
+def test_a_picture_gives_only_what_changed():
     picture = Picture()
     styles = [Style(), Style(bold=True)]
     rows: list[Row] = [["abc", 0, "d" * 40, 1], ["x" * 43, 0]]
@@ -420,7 +414,7 @@ def test_a_picture_gives_only_what_changed() -> None:
     assert picture.update(rows, [Style(), Style()], 43) is None, "other colours: everything"
 
 
-def test_ansi_becomes_rows_of_whole_width() -> None:
+def test_ansi_becomes_rows_of_whole_width():
     ansi = "\x1b[0m\x1b[38;5;17mab\x1b[0m  \x1b[38;5;18mc\x1b[0m\n\x1b[48;5;15mzz"
     assert to_rows(ansi, 8) == [["ab  ", 1, "c   ", 2], ["zz      ", 1]]
 
@@ -431,7 +425,7 @@ def test_ansi_becomes_rows_of_whole_width() -> None:
 @pytest.mark.heavy
 @pytest.mark.parametrize(("width", "height"), [(28, 6), (40, 8), (58, 14), (98, 22), (200, 30)])
 @pytest.mark.parametrize("span", [15.0, 60.0, 600.0])
-def test_graphs_fill_their_cells_exactly(width: int, height: int, span: float) -> None:
+def test_graphs_fill_their_cells_exactly(width, height, span):
     history = filled(100)
     axis = TimeWindow(span).axis(T0 + 100)
     for plot in (ThroughputPlot(), LatencyPlot()):
@@ -441,7 +435,7 @@ def test_graphs_fill_their_cells_exactly(width: int, height: int, span: float) -
         assert "now" in lines[-1]
 
 
-def test_no_series_has_more_points_than_is_good() -> None:
+def test_no_series_has_more_points_than_is_good():
     history = filled(700)
     for span in SPANS:
         axis = TimeWindow(span).axis(T0 + 700)
@@ -454,7 +448,7 @@ def test_no_series_has_more_points_than_is_good() -> None:
         assert span / bucket_seconds(span) <= 120
 
 
-def test_an_election_on_the_graphs() -> None:
+def test_an_election_on_the_graphs():
     history = filled(40)
     axis = TimeWindow(60.0).axis(T0 + 40)
     throughput = text_of(ThroughputPlot().spec(axis, history, 60, 14))
@@ -470,11 +464,11 @@ def test_an_election_on_the_graphs() -> None:
     assert any("•" in line for line in latency)
 
 
-def test_a_warm_up_is_dotted_as_far_as_it_has_passed() -> None:
+def test_a_warm_up_is_dotted_as_far_as_it_has_passed():
     history = History()
     history.apply(events.ScenarioStarted("write-10u", T0 + 20, 10, 30.0, 100, 1024, warmup_s=10.0))
 
-    def dotted(upto: int) -> list[int]:
+    def dotted(upto):
         """Seconds of the axis that are dotted, with a second a column."""
         spec = LatencyPlot().spec(TimeAxis(T0, T0 + 60, T0 + upto), history, 69, 14)
         row = text_of(spec)[-3][5:]
@@ -493,7 +487,7 @@ def test_a_warm_up_is_dotted_as_far_as_it_has_passed() -> None:
     assert areas == {"ok": (30.0, 35.0), "dim": (20.0, 30.0)}
 
 
-def test_a_single_second_of_failures_is_seen_whatever_the_scale() -> None:
+def test_a_single_second_of_failures_is_seen_whatever_the_scale():
     history = History()
     for second in range(600):
         failed = {Cause.TIMEOUT: 1} if second == 300 else {}
@@ -509,7 +503,7 @@ def test_a_single_second_of_failures_is_seen_whatever_the_scale() -> None:
     assert ("…", "timeout", "timeout") in plot.legend, "a count would go down while time scrolls"
 
 
-def history_of(*samples: SecondSample) -> tuple[History, TimeAxis]:
+def history_of(*samples):
     """A history of these samples of one scenario, and the ten seconds from the first one on."""
     history = History()
     for one in samples:
@@ -517,7 +511,7 @@ def history_of(*samples: SecondSample) -> tuple[History, TimeAxis]:
     return history, TimeAxis(T0, T0 + 10, T0 + 10, live=False)
 
 
-def lines_of(samples: Sequence[SecondSample]) -> tuple[list[Run], list[Run]]:
+def lines_of(samples):
     """The stretches of throughput and of p99 that are drawn."""
     history, axis = history_of(*samples)
     throughput, latency = ThroughputPlot().spec(axis, history, 80, 12), LatencyPlot().spec(axis, history, 80, 12)
@@ -528,12 +522,12 @@ def lines_of(samples: Sequence[SecondSample]) -> tuple[list[Run], list[Run]]:
     return area.runs, p99.runs
 
 
-def second(start: float, ok: int = 100, lasted: float = 1.0) -> SecondSample:
+def second(start, ok=100, lasted=1.0):
     latency = dict.fromkeys(("p50_us", "p95_us", "p99_us", "max_us"), None if not ok else 5_000)
     return replace(SAMPLE, start=T0 + start, end=T0 + start + lasted, writes_ok=ok, **latency)
 
 
-def test_a_second_without_success_has_no_latency_and_no_ramp() -> None:
+def test_a_second_without_success_has_no_latency_and_no_ramp():
     """The cluster stood still in [2, 3): p99 says nothing of it, and throughput is zero there and nowhere else."""
     area, p99 = lines_of([second(0), second(1), second(2, ok=0), second(3), second(4)])
     assert [run[0] for run in p99] == [[0.5, 1.5], [3.5, 4.5]]
@@ -544,7 +538,7 @@ def test_a_second_without_success_has_no_latency_and_no_ramp() -> None:
     ]
 
 
-def test_a_stall_of_the_load_is_one_level_stretch_at_its_true_rate() -> None:
+def test_a_stall_of_the_load_is_one_level_stretch_at_its_true_rate():
     """A load that stood still gives one long sample: 40 requests in four seconds are 10 a second, and no peak."""
     area, p99 = lines_of([second(0), second(1), second(2, ok=40, lasted=4.0), second(6)])
     assert area[1] == ([2.0, 4.0, 6.0], [10, 10, 10])
@@ -554,7 +548,7 @@ def test_a_stall_of_the_load_is_one_level_stretch_at_its_true_rate() -> None:
 @given(
     st.lists(st.tuples(st.integers(0, 300), st.sampled_from([0.0, 0.0, 0.7, 3.0]), st.sampled_from([1.0, 1.0, 2.5])))
 )
-def test_nothing_is_drawn_over_time_without_a_figure(parts: list[tuple[int, float, float]]) -> None:
+def test_nothing_is_drawn_over_time_without_a_figure(parts):
     """Whatever stalls and gaps there are: a line that leads from one moment to the next has a sample under it."""
     samples, at = [second(0)], 1.0
     for ok, gap, lasted in parts[:6]:
@@ -570,7 +564,7 @@ def test_nothing_is_drawn_over_time_without_a_figure(parts: list[tuple[int, floa
         assert all(y == 0 for run in area for x, y in zip(*run, strict=True) if begin + 0.01 < x < end - 0.01)
 
 
-def test_without_samples_there_is_nothing_to_draw() -> None:
+def test_without_samples_there_is_nothing_to_draw():
     history = History()
     history.apply(events.ClusterChanged(view(T0, NodeState.LEADER, leader=NODES[0]), 0.0))
     axis = TimeWindow().axis(T0)
@@ -578,7 +572,7 @@ def test_without_samples_there_is_nothing_to_draw() -> None:
     assert LatencyPlot().spec(axis, history, 60, 12) is None
 
 
-def test_sparklines_show_hiccups_and_silence() -> None:
+def test_sparklines_show_hiccups_and_silence():
     line = sparkline([0.0008] * 5 + [0.02, None, 0.0009], 10)
     assert len(line) == 10
     assert line.startswith(("  ▁▁▁▁▁", "  ▂▂▂▂▂"))
@@ -589,7 +583,7 @@ def test_sparklines_show_hiccups_and_silence() -> None:
 
 @pytest.mark.parametrize("dark", [True, False])
 @pytest.mark.parametrize("series", [("p50", "p95", "p99", "p99.9", "max"), ("ok", *sorted(set(CAUSE_ROLES.values())))])
-def test_colour_blind_people_can_distinguish_series(dark: bool, series: tuple[str, ...]) -> None:
+def test_colour_blind_people_can_distinguish_series(dark, series):
     colors = role_colors(dark)
     for eye in EYES:
         for one, other in combinations(series, 2):

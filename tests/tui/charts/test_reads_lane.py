@@ -1,7 +1,5 @@
 """The lane of reads, and where it has room."""
 
-from __future__ import annotations
-
 import pytest
 
 from confman_tui.cluster.reads.judgement import Promise, StaleRead
@@ -19,27 +17,27 @@ from tests.support.chart_history import NODES, T0, view
 GRID = Grid(T0, 1.0, 20)
 
 
-def stale(at: float, age_s: float) -> StaleRead:
+def stale(at, age_s):
     return StaleRead("r", NODES[1], NODES[1], at, 1, 2, (Promise.FRESH,), age_s, 0.01)
 
 
-def seen(*events: RegistersRead) -> ReadStore:
+def seen(*events):
     store = ReadStore()
     for event in events:
         store.add(event)
     return store
 
 
-def lane(*events: RegistersRead) -> str:
+def lane(*events):
     return "".join(reads_lane(GRID, seen(*events))[0]).replace("\u00a0", " ")
 
 
-def test_fresh_stale_and_refused_reads_look_different() -> None:
+def test_fresh_stale_and_refused_reads_look_different():
     counts = ((T0 + 1, 3, 0, 2), (T0 + 2, 5, 1, 2), (T0 + 3, 0, 0, 1))
     assert lane(RegistersRead(counts, T0 + 4)).rstrip() == f" {FRESH_GLYPH}{STALE_GLYPH}{REFUSED_GLYPH}"
 
 
-def test_a_stale_stretch_says_how_old_its_oldest_value_was() -> None:
+def test_a_stale_stretch_says_how_old_its_oldest_value_was():
     counts = tuple((T0 + 2 + number, 0, 1, 0) for number in range(6))
     events = [RegistersRead(counts, T0 + 9, oldest=stale(T0 + 3, 0.2)), RegistersRead((), T0 + 9, stale(T0 + 5, 1.23))]
     assert lane(*events).strip() == "1.23 s".center(6, STALE_GLYPH)
@@ -51,7 +49,7 @@ def test_a_stale_stretch_says_how_old_its_oldest_value_was() -> None:
     ).replace("\u00a0", " ")
 
 
-def test_a_copy_stays_as_it_is() -> None:
+def test_a_copy_stays_as_it_is():
     store = seen(RegistersRead(((T0 + 1, 1, 0, 0),), T0 + 1))
     kept = store.copy()
     store.add(RegistersRead(((T0 + 2, 0, 1, 0),), T0 + 2, stale(T0 + 2, 0.5)))
@@ -60,12 +58,12 @@ def test_a_copy_stays_as_it_is() -> None:
     assert store.oldest(T0, T0 + 9) == stale(T0 + 2, 0.5)
 
 
-def test_reads_have_a_lane_only_where_they_are_checked() -> None:
+def test_reads_have_a_lane_only_where_they_are_checked():
     history = History()
     history.apply(ClusterChanged(view(T0, *[NodeState.FOLLOWER] * 3), 0.0))
     names = dict(zip(NODES, ("a", "b", "c"), strict=True))
 
-    def labels(**more: bool) -> list[str]:
+    def labels(**more):
         rows = Lanes().rows(TimeWindow(60.0).axis(T0 + 5), history, names, 60, lambda role: 0, **more)
         return ["".join(str(part) for part in row[::2]).split(" ")[0] for row in rows]
 
@@ -76,7 +74,7 @@ def test_reads_have_a_lane_only_where_they_are_checked() -> None:
 
 
 @pytest.mark.parametrize(("width", "height"), [(60, 20), (80, 24), (120, 40), (200, 50), (60, 60)])
-def test_the_lane_takes_its_row_from_what_has_rows_to_give(width: int, height: int) -> None:
+def test_the_lane_takes_its_row_from_what_has_rows_to_give(width, height):
     before = plan(width, height, 3, 6)
     for made in (before, with_thresholds(before)):
         after = with_reads(made)

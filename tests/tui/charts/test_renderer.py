@@ -1,13 +1,10 @@
 """The renderer's process: draws, restarts, and never outlives its parent."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal
 import subprocess
 import sys
-from collections.abc import AsyncIterator
 from pathlib import Path
 
 import psutil
@@ -20,17 +17,17 @@ from tests.support.graph_spec import spec
 from tests.support.waiting import DEADLINE_S, until
 
 
-def open_files() -> int:
+def open_files():
     return len(list(Path("/proc/self/fd").iterdir()))
 
 
-def gone(pid: int) -> bool:
+def gone(pid):
     """No such process, not even a zombie."""
     return not psutil.pid_exists(pid)
 
 
 @pytest.fixture
-async def renderer() -> AsyncIterator[ChartRenderer]:
+async def renderer():
     notices: list[str] = []
     renderer = ChartRenderer(notices.append, nap=0.2)
     renderer.notices = notices  # type: ignore[attr-defined]
@@ -38,12 +35,12 @@ async def renderer() -> AsyncIterator[ChartRenderer]:
     renderer.close()
 
 
-def notices_of(renderer: ChartRenderer) -> list[str]:
+def notices_of(renderer):
     notices: list[str] = renderer.notices  # type: ignore[attr-defined]
     return notices
 
 
-async def test_draws_in_a_child_process_of_low_priority(renderer: ChartRenderer) -> None:
+async def test_draws_in_a_child_process_of_low_priority(renderer):
     answers: list[Rows] = []
     renderer.request("a", spec(), answers.append)
     await until(lambda: bool(answers))
@@ -59,10 +56,10 @@ async def test_draws_in_a_child_process_of_low_priority(renderer: ChartRenderer)
     assert any("plotext" in entry.path for entry in child.memory_maps())
 
 
-async def test_of_waiting_requests_the_newest_counts(renderer: ChartRenderer) -> None:
+async def test_of_waiting_requests_the_newest_counts(renderer):
     widths: list[int] = []
 
-    def answered(rows: Rows) -> None:
+    def answered(rows):
         widths.append(sum(len(str(text)) for text in rows[0][::2]))
 
     for width in range(30, 60):
@@ -75,7 +72,7 @@ async def test_of_waiting_requests_the_newest_counts(renderer: ChartRenderer) ->
     assert len(widths) == 3, "one under way, of the rest the newest, and the other graph's"
 
 
-async def test_forgotten_widgets_get_no_answer(renderer: ChartRenderer) -> None:
+async def test_forgotten_widgets_get_no_answer(renderer):
     answers: list[Rows] = []
     renderer.request("a", spec(), answers.append)
     renderer.request("a", spec(61), answers.append)
@@ -85,19 +82,19 @@ async def test_forgotten_widgets_get_no_answer(renderer: ChartRenderer) -> None:
 
 
 @pytest.mark.heavy
-async def test_answers_asked_for_together_come_in_one_go_and_before_what_follows_them(renderer: ChartRenderer) -> None:
+async def test_answers_asked_for_together_come_in_one_go_and_before_what_follows_them(renderer):
     order: list[str] = []
     loop = asyncio.get_running_loop()
     turns: list[int] = []
     turn = 0
 
-    def next_turn() -> None:
+    def next_turn():
         nonlocal turn
         turn += 1
         if not turns or len(turns) < 3:
             loop.call_soon(next_turn)
 
-    def note(name: str) -> None:
+    def note(name):
         order.append(name)
         turns.append(turn)
 
@@ -112,7 +109,7 @@ async def test_answers_asked_for_together_come_in_one_go_and_before_what_follows
     assert len(set(turns)) == 1, "all in one turn of the loop"
 
 
-async def test_waiting_for_graphs_ends_if_the_renderer_is_stuck(renderer: ChartRenderer) -> None:
+async def test_waiting_for_graphs_ends_if_the_renderer_is_stuck(renderer):
     order: list[str] = []
     renderer.start()
     assert renderer.pid is not None
@@ -128,7 +125,7 @@ async def test_waiting_for_graphs_ends_if_the_renderer_is_stuck(renderer: ChartR
 
 
 @pytest.mark.heavy
-async def test_a_killed_child_is_replaced_and_its_graph_drawn(renderer: ChartRenderer) -> None:
+async def test_a_killed_child_is_replaced_and_its_graph_drawn(renderer):
     answers: list[Rows] = []
     renderer.request("a", spec(), answers.append)
     await until(lambda: bool(answers))
@@ -144,7 +141,7 @@ async def test_a_killed_child_is_replaced_and_its_graph_drawn(renderer: ChartRen
 
 
 @pytest.mark.heavy
-async def test_a_stuck_child_is_replaced(renderer: ChartRenderer, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_stuck_child_is_replaced(renderer, monkeypatch):
     answers: list[Rows] = []
     renderer.request("a", spec(), answers.append)
     await until(lambda: bool(answers))
@@ -158,7 +155,7 @@ async def test_a_stuck_child_is_replaced(renderer: ChartRenderer, monkeypatch: p
     assert gone(first)
 
 
-async def test_a_renderer_that_always_dies_is_rarely_restarted_and_reported_once() -> None:
+async def test_a_renderer_that_always_dies_is_rarely_restarted_and_reported_once():
     notices: list[str] = []
     renderer = ChartRenderer(notices.append, command=[sys.executable, "-c", "raise SystemExit(3)"], nap=0.05)
     try:
@@ -173,7 +170,7 @@ async def test_a_renderer_that_always_dies_is_rarely_restarted_and_reported_once
         renderer.close()
 
 
-async def test_a_command_that_does_not_exist_is_reported() -> None:
+async def test_a_command_that_does_not_exist_is_reported():
     notices: list[str] = []
     renderer = ChartRenderer(notices.append, command=["/nonexistent/python"])
     renderer.request("a", spec(), lambda rows: None)
@@ -181,7 +178,7 @@ async def test_a_command_that_does_not_exist_is_reported() -> None:
     assert notices == ["the graph renderer can't be started: No such file or directory"]
 
 
-async def test_a_graph_that_can_not_be_drawn_is_reported_and_the_child_lives(renderer: ChartRenderer) -> None:
+async def test_a_graph_that_can_not_be_drawn_is_reported_and_the_child_lives(renderer):
     answers: list[Rows] = []
     broken = spec()
     broken.layers[0].runs = [([0.0, 1.0], ["x", "y"])]  # type: ignore[list-item]
@@ -194,7 +191,7 @@ async def test_a_graph_that_can_not_be_drawn_is_reported_and_the_child_lives(ren
     assert renderer.starts == 1
 
 
-async def test_close_ends_the_child_at_once_and_twice_is_fine(renderer: ChartRenderer) -> None:
+async def test_close_ends_the_child_at_once_and_twice_is_fine(renderer):
     answers: list[Rows] = []
     renderer.request("a", spec(), answers.append)
     await until(lambda: bool(answers))
@@ -209,7 +206,7 @@ async def test_close_ends_the_child_at_once_and_twice_is_fine(renderer: ChartRen
     assert renderer.pid is None
 
 
-async def test_the_key_is_not_handed_to_the_child(renderer: ChartRenderer, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_key_is_not_handed_to_the_child(renderer, monkeypatch):
     monkeypatch.setenv("CONFMAN_BENCH_API_KEY", "secret")
     answers: list[Rows] = []
     renderer.request("a", spec(), answers.append)
@@ -218,7 +215,7 @@ async def test_the_key_is_not_handed_to_the_child(renderer: ChartRenderer, monke
 
 
 @pytest.mark.parametrize("how", [signal.SIGKILL, signal.SIGTERM])
-async def test_the_child_ends_when_the_parent_is_killed(how: signal.Signals) -> None:
+async def test_the_child_ends_when_the_parent_is_killed(how):
     program = (
         "import asyncio\n"
         "from confman_tui.tui.charts.renderer_client import ChartRenderer\n"
@@ -246,7 +243,7 @@ async def test_the_child_ends_when_the_parent_is_killed(how: signal.Signals) -> 
     await until(lambda: gone(child) or psutil.Process(child).status() == psutil.STATUS_ZOMBIE)
 
 
-def test_the_renderer_needs_neither_textual_nor_locust() -> None:
+def test_the_renderer_needs_neither_textual_nor_locust():
     program = (
         "import sys\n"
         "import confman_tui.tui.charts.renderer, confman_tui.tui.charts.drawing\n"

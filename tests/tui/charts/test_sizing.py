@@ -75,7 +75,7 @@ def test_labels_that_would_touch_are_left_out_but_the_last():
 
 
 @pytest.mark.parametrize("dark", [True, False])
-def test_colour_blind_people_can_distinguish_the_two(dark: bool) -> None:
+def test_colour_blind_people_can_distinguish_the_two(dark):
     colors = role_colors(dark)
     for eye in EYES:
         assert distance(colors["before"], colors["after"], eye) >= 25

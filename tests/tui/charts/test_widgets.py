@@ -1,11 +1,9 @@
 """The graphs and the timeline in a running app, drawn by the real renderer."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest
-from textual.app import App, ComposeResult
+from textual.app import App
 from textual.containers import Horizontal
 from textual.geometry import Region
 from textual.widget import Widget
@@ -17,7 +15,7 @@ from confman_tui.tui.base_app import STYLES
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.history.history import History
-from confman_tui.tui.widgets.graph import Graph, LatencyGraph, ThroughputGraph
+from confman_tui.tui.widgets.graph import LatencyGraph, ThroughputGraph
 from confman_tui.tui.widgets.graph_base import PictureWidget
 from confman_tui.tui.widgets.timeline import ClusterTimeline
 from tests.support.chart_history import Feed
@@ -35,7 +33,7 @@ class Board(App[None]):
     .hidden { display: none; }
     """
 
-    def __init__(self) -> None:
+    def __init__(self):
         super().__init__()
         self.time = T0
         self.feed = Feed(T0)
@@ -45,23 +43,23 @@ class Board(App[None]):
         self.renderer = ChartRenderer(self.notices.append, nap=0.2)
         self.cursor: float | None = None
 
-    def compose(self) -> ComposeResult:
+    def compose(self):
         yield ClusterTimeline(self.window, id="timeline")
         with Horizontal():
             yield ThroughputGraph(self.renderer, empty_text="press 2 to run write-10u", id="throughput")
             yield LatencyGraph(self.renderer, id="latency")
         yield Static("below")
 
-    def on_unmount(self) -> None:
+    def on_unmount(self):
         self.renderer.close()
 
-    def advance(self, seconds: float) -> None:
+    def advance(self, seconds):
         self.time += seconds
         for event in self.feed.until(self.time):
             self.history.apply(event)
         self.show()
 
-    def show(self) -> None:
+    def show(self):
         axis = self.window.axis(self.time)
         for widget in self.query(PictureWidget):
             if isinstance(widget, ClusterTimeline):
@@ -69,18 +67,18 @@ class Board(App[None]):
             elif isinstance(widget, ThroughputGraph | LatencyGraph):
                 widget.show(partial(widget.plot.spec, axis, self.history))
 
-    def on_cluster_timeline_view_changed(self) -> None:
+    def on_cluster_timeline_view_changed(self):
         self.show()
 
-    def on_cluster_timeline_cursor_moved(self, message: ClusterTimeline.CursorMoved) -> None:
+    def on_cluster_timeline_cursor_moved(self, message):
         self.cursor = message.at
 
 
-def lines(widget: PictureWidget) -> list[str]:
+def lines(widget):
     return [widget.render_line(y).text for y in range(widget.size.height)]
 
 
-def drawn(widget: Graph) -> bool:
+def drawn(widget):
     return any("└" in line for line in lines(widget))
 
 
@@ -88,7 +86,7 @@ def drawn(widget: Graph) -> bool:
 @pytest.mark.parametrize(
     "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 50)])]
 )
-async def test_everything_is_drawn_at_the_widgets_size(size: tuple[int, int]) -> None:
+async def test_everything_is_drawn_at_the_widgets_size(size):
     app = Board()
     async with app.run_test(size=size) as pilot:
         graph, timeline = app.query_one(ThroughputGraph), app.query_one(ClusterTimeline)
@@ -105,7 +103,7 @@ async def test_everything_is_drawn_at_the_widgets_size(size: tuple[int, int]) ->
 
 
 @pytest.mark.heavy
-async def test_a_change_of_size_at_any_moment_ends_with_the_right_picture() -> None:
+async def test_a_change_of_size_at_any_moment_ends_with_the_right_picture():
     app = Board()
     async with app.run_test(size=(120, 40)) as pilot:
         app.advance(50)
@@ -120,7 +118,7 @@ async def test_a_change_of_size_at_any_moment_ends_with_the_right_picture() -> N
 
 
 @pytest.mark.heavy
-async def test_a_hidden_graph_asks_for_nothing_and_is_drawn_when_shown() -> None:
+async def test_a_hidden_graph_asks_for_nothing_and_is_drawn_when_shown():
     app = Board()
     async with app.run_test(size=(120, 40)) as pilot:
         graph = app.query_one(LatencyGraph)
@@ -134,7 +132,7 @@ async def test_a_hidden_graph_asks_for_nothing_and_is_drawn_when_shown() -> None
 
 
 @pytest.mark.heavy
-async def test_only_what_changed_is_written(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_only_what_changed_is_written(monkeypatch):
     app = Board()
     async with app.run_test(size=(120, 40)) as pilot:
         app.advance(50.1)
@@ -144,7 +142,7 @@ async def test_only_what_changed_is_written(monkeypatch: pytest.MonkeyPatch) -> 
         written: list[Region] = []
         change = Widget._set_dirty
 
-        def note(self: Widget, *regions: Region) -> None:
+        def note(self, *regions):
             if self is graph:
                 written.extend(regions or [self.size.region])
             change(self, *regions)
@@ -159,7 +157,7 @@ async def test_only_what_changed_is_written(monkeypatch: pytest.MonkeyPatch) -> 
         assert 0 < cells < graph.size.width * graph.size.height / 4, "a second more grows at the right edge only"
 
 
-async def test_the_picture_follows_the_theme() -> None:
+async def test_the_picture_follows_the_theme():
     app = Board()
     async with app.run_test(size=(100, 30)) as pilot:
         app.advance(50)
@@ -174,7 +172,7 @@ async def test_the_picture_follows_the_theme() -> None:
 
 
 @pytest.mark.heavy
-async def test_a_dead_renderer_comes_back_by_itself() -> None:
+async def test_a_dead_renderer_comes_back_by_itself():
     app = Board()
     async with app.run_test(size=(120, 40)):
         app.advance(50)
@@ -190,7 +188,7 @@ async def test_a_dead_renderer_comes_back_by_itself() -> None:
     assert app.renderer.pid is None
 
 
-async def test_keys_move_a_cursor_that_shows_past_figures() -> None:
+async def test_keys_move_a_cursor_that_shows_past_figures():
     app = Board()
     async with app.run_test(size=(120, 30)) as pilot:
         app.advance(30)
@@ -212,7 +210,7 @@ async def test_keys_move_a_cursor_that_shows_past_figures() -> None:
         assert "leader change" in str(timeline.border_subtitle)
 
 
-async def test_the_mouse_is_a_cursor_too() -> None:
+async def test_the_mouse_is_a_cursor_too():
     app = Board()
     async with app.run_test(size=(120, 30)) as pilot:
         app.advance(30)
@@ -227,7 +225,7 @@ async def test_the_mouse_is_a_cursor_too() -> None:
 
 
 @pytest.mark.heavy
-async def test_zoom_and_scroll_change_all_panes() -> None:
+async def test_zoom_and_scroll_change_all_panes():
     app = Board()
     async with app.run_test(size=(120, 30)) as pilot:
         app.advance(150)
@@ -247,7 +245,7 @@ async def test_zoom_and_scroll_change_all_panes() -> None:
         assert app.window.live
 
 
-async def test_names_of_nodes_are_text_and_never_markup() -> None:
+async def test_names_of_nodes_are_text_and_never_markup():
     app = Board()
     async with app.run_test(size=(100, 30)) as pilot:
         nodes = ("http://a\u202eb:1", "http://日本:2", "http://" + "x" * 300 + ":3")
@@ -268,7 +266,7 @@ async def test_names_of_nodes_are_text_and_never_markup() -> None:
         assert {len(line) for line in lines(timeline)} == {timeline.size.width}
 
 
-async def test_up_to_nine_nodes_have_a_lane_each() -> None:
+async def test_up_to_nine_nodes_have_a_lane_each():
     app = Board()
     async with app.run_test(size=(100, 40)) as pilot:
         views = tuple(NodeView(f"http://host{i}:6100", NodeState.FOLLOWER, T0, 1) for i in range(9))
@@ -282,7 +280,7 @@ async def test_up_to_nine_nodes_have_a_lane_each() -> None:
 
 
 @pytest.mark.heavy
-async def test_styles_do_not_grow_with_the_terms_that_pass() -> None:
+async def test_styles_do_not_grow_with_the_terms_that_pass():
     app = Board()
     app.feed = Feed(T0, election_every=10.0)
     async with app.run_test(size=(100, 30)):

@@ -1,7 +1,5 @@
 """The screen's memory: what is asked of it is true, and it stays small."""
 
-from __future__ import annotations
-
 import tracemalloc
 from dataclasses import replace
 from itertools import pairwise
@@ -30,21 +28,19 @@ buckets = st.builds(
 )
 
 
-def chain(parts: list[tuple[int, tuple[int, ...], int | None, str]]) -> list[SecondsBucket]:
+def chain(parts):
     return [
         SecondsBucket(T0 + i, T0 + i + 1, 1, ok, ok, failed, sum(failed), latency, latency, latency, latency, scenario)
         for i, (ok, failed, latency, scenario) in enumerate(parts)
     ]
 
 
-def peak(found: list[SecondsBucket]) -> int | None:
+def peak(found):
     return max((bucket.max_us for bucket in found if bucket.max_us is not None), default=None)
 
 
 @given(st.lists(buckets, min_size=1, max_size=200), st.sampled_from([2.0, 3.0, 5.0, 10.0]))
-def test_merging_keeps_sums_and_peaks(
-    parts: list[tuple[int, tuple[int, ...], int | None, str]], seconds: float
-) -> None:
+def test_merging_keeps_sums_and_peaks(parts, seconds):
     one_by_one = chain(parts)
     merged = merge_buckets(one_by_one, seconds)
     assert len(merged) <= len(one_by_one)
@@ -61,7 +57,7 @@ def test_merging_keeps_sums_and_peaks(
 
 @settings(max_examples=12, deadline=None)
 @given(st.lists(buckets, min_size=1, max_size=60), st.integers(100, 500))
-def test_aging_loses_no_sum_and_no_peak(parts: list[tuple[int, tuple[int, ...], int | None, str]], times: int) -> None:
+def test_aging_loses_no_sum_and_no_peak(parts, times):
     store = SampleStore()
     scenario = parts[0][3]
     parts = [(ok, failed, latency, scenario) for ok, failed, latency, _ in parts]
@@ -76,7 +72,7 @@ def test_aging_loses_no_sum_and_no_peak(parts: list[tuple[int, tuple[int, ...], 
 
 
 @given(st.lists(st.tuples(st.integers(0, 4_000), st.integers(0, 30)), max_size=200), st.floats(0.06, 9.0))
-def test_acks_spread_over_cells_sum_up(slots: list[tuple[int, int]], width: float) -> None:
+def test_acks_spread_over_cells_sum_up(slots, width):
     store = AckStore()
     for slot, count in slots:
         store.add(T0 + slot * 0.05, count)
@@ -86,7 +82,7 @@ def test_acks_spread_over_cells_sum_up(slots: list[tuple[int, int]], width: floa
     assert sum(store.spread(T0 - width, width, cells)) == pytest.approx(total)
 
 
-def test_acks_age_without_losing_any() -> None:
+def test_acks_age_without_losing_any():
     store = AckStore()
     for second in range(12_000):
         store.add(T0 + second, 3)
@@ -95,7 +91,7 @@ def test_acks_age_without_losing_any() -> None:
     assert sum(store.spread(T0, 60.0, 200)) == pytest.approx(36_000)
 
 
-def test_equal_rates_give_equal_heights() -> None:
+def test_equal_rates_give_equal_heights():
     store = AckStore()
     for slot in range(1_200):
         store.add(T0 + slot * 0.05, 7)
@@ -104,7 +100,7 @@ def test_equal_rates_give_equal_heights() -> None:
 
 
 @given(st.lists(st.tuples(st.floats(0, 100), st.sampled_from("abc")), max_size=60))
-def test_a_track_is_a_partition_of_time(changes: list[tuple[float, str]]) -> None:
+def test_a_track_is_a_partition_of_time(changes):
     track: Track[str] = Track()
     for at, value in changes:
         track.set(at, value)
@@ -120,7 +116,7 @@ def test_a_track_is_a_partition_of_time(changes: list[tuple[float, str]]) -> Non
         assert spans[-1][1] == 200.0
 
 
-def test_a_long_track_is_thinned_and_keeps_the_present(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_long_track_is_thinned_and_keeps_the_present(monkeypatch):
     monkeypatch.setattr(Track, "MOST", 100)
     track: Track[int] = Track()
     for step in range(1_000):
@@ -130,7 +126,7 @@ def test_a_long_track_is_thinned_and_keeps_the_present(monkeypatch: pytest.Monke
     assert [value for _, _, value in track.between(290.0, 300.0)] == list(range(966, 1000))
 
 
-def test_a_state_starts_when_it_was_first_so_and_not_when_it_was_reported() -> None:
+def test_a_state_starts_when_it_was_first_so_and_not_when_it_was_reported():
     history = History()
     leader, follower, silent = NodeState.LEADER, NodeState.FOLLOWER, NodeState.SILENT
     history.apply(events.ClusterChanged(view(T0 + 1, leader, follower, follower, leader=NODES[0]), 0.0))
@@ -141,7 +137,7 @@ def test_a_state_starts_when_it_was_first_so_and_not_when_it_was_reported() -> N
     ], "the silence began with the last answer; nothing is known after the last poll"
 
 
-def test_leader_changes_are_kept_once_and_the_first_leader_is_none() -> None:
+def test_leader_changes_are_kept_once_and_the_first_leader_is_none():
     history = History()
     for at, node, term in ((1, NODES[0], 6), (20, NODES[1], 7), (21, NODES[1], 7), (40, NODES[0], 8)):
         history.apply(events.FactObserved(Fact(FactKind.LEADER_SERVING, T0 + at, node, term)))
@@ -153,7 +149,7 @@ def test_leader_changes_are_kept_once_and_the_first_leader_is_none() -> None:
     assert history.account.roles.leader_of.get(7) == NODES[1]
 
 
-def test_the_first_change_of_a_recording_that_begins_under_a_leader_is_one() -> None:
+def test_the_first_change_of_a_recording_that_begins_under_a_leader_is_one():
     history = History()
     leader, follower = NodeState.LEADER, NodeState.FOLLOWER
     history.apply(events.ClusterChanged(view(T0, leader, follower, follower, leader=NODES[0]), 0.0))
@@ -161,7 +157,7 @@ def test_the_first_change_of_a_recording_that_begins_under_a_leader_is_one() -> 
     assert [(change.node, change.term) for change in history.account.roles.changes(T0, T0 + 60)] == [(NODES[1], 7)]
 
 
-def test_outages_join_the_time_without_a_leader_and_the_time_without_writes() -> None:
+def test_outages_join_the_time_without_a_leader_and_the_time_without_writes():
     history = History()
     leader, follower, refused = NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED
     history.apply(events.ClusterChanged(view(T0, leader, follower, follower, leader=NODES[0]), 0.0))
@@ -176,7 +172,7 @@ def test_outages_join_the_time_without_a_leader_and_the_time_without_writes() ->
     )
 
 
-def test_an_open_window_grows_until_it_is_closed() -> None:
+def test_an_open_window_grows_until_it_is_closed():
     history = History()
     history.apply(events.WritesAcknowledged(((T0, 3),), T0 + 0.2))
     history.apply(events.WritesAcknowledged((), T0 + 2, WriteWindow(T0 + 0.05, None, 0.05)))
@@ -190,7 +186,7 @@ def test_an_open_window_grows_until_it_is_closed() -> None:
     assert window == pytest.approx((T0 + 0.05, T0 + 2.1, 2.05))
 
 
-def test_a_moment_has_its_figures() -> None:
+def test_a_moment_has_its_figures():
     history = History()
     feed = Feed(T0)
     for event in feed.until(T0 + 40):
@@ -209,7 +205,7 @@ def test_a_moment_has_its_figures() -> None:
     assert (beyond.leader, beyond.states, beyond.bucket) == (None, {}, None)
 
 
-def test_health_gives_the_slowest_poll_of_each_second() -> None:
+def test_health_gives_the_slowest_poll_of_each_second():
     history = History()
     leader = NodeState.LEADER
     for tenth in range(35):
@@ -223,7 +219,7 @@ def test_health_gives_the_slowest_poll_of_each_second() -> None:
     assert history.health("http://nobody") == ()
 
 
-def test_samples_are_merged_to_what_an_axis_can_show() -> None:
+def test_samples_are_merged_to_what_an_axis_can_show():
     history = History()
     for second in range(300):
         failed = {Cause.REFUSED: 5} if second == 77 else {}
@@ -237,7 +233,7 @@ def test_samples_are_merged_to_what_an_axis_can_show() -> None:
 
 
 @pytest.mark.slow
-def test_an_hour_with_elections_takes_little_memory() -> None:
+def test_an_hour_with_elections_takes_little_memory():
     history = History()
     feed = Feed(T0, election_every=11.0, run_s=60.0, pause_s=2.0, poll_s=0.1)
     for event in feed.until(T0 + 60):
@@ -257,7 +253,7 @@ def test_an_hour_with_elections_takes_little_memory() -> None:
     assert oldest[0].seconds > 1, "but thinned"
 
 
-def test_a_warm_up_is_named_apart_from_its_run() -> None:
+def test_a_warm_up_is_named_apart_from_its_run():
     history = History()
     history.apply(events.ScenarioStarted("read-10u", T0, 10, 15.0, 100, 1024, warmup_s=5.0))
     ran = [(span.name, span.start - T0) for span in history.scenarios(T0, T0 + 60)]

@@ -1,9 +1,5 @@
 """Two kept runs side by side."""
 
-from __future__ import annotations
-
-from pathlib import Path
-
 import pytest
 
 from confman_tui.session.events import DrillEnded
@@ -11,7 +7,7 @@ from confman_tui.tui.kept_runs.comparison import ComparisonDialog
 from confman_tui.tui.kept_runs.history_screen import HistoryScreen
 from confman_tui.tui.screens.dialog import Box, Dialog
 from tests.support import screen_runs, screen_story
-from tests.support.screen import ScreenUnderTest, open_screen
+from tests.support.screen import open_screen
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.heavy
@@ -23,7 +19,7 @@ SIZES = pytest.mark.parametrize(
 """One app at each size after the other: starting one for each would cost seconds."""
 
 
-async def compared(board: ScreenUnderTest) -> None:
+async def compared(board):
     """Mark the two newest runs and compare them."""
     await board.press("h")
     history = board.app.screen
@@ -34,14 +30,14 @@ async def compared(board: ScreenUnderTest) -> None:
     await board.pilot.pause()
 
 
-async def at_the_end(board: ScreenUnderTest, box: Box) -> None:
+async def at_the_end(board, box):
     """Scroll to the last line by its key."""
     await board.press("end")
     await until(lambda: box.scroll_y == box.max_scroll_y, "the end of scrolling")
     await board.pilot.pause()
 
 
-def whole_text(board: ScreenUnderTest) -> str:
+def whole_text(board):
     """All that the box says."""
     screen = board.app.screen
     assert isinstance(screen, Dialog)
@@ -50,7 +46,7 @@ def whole_text(board: ScreenUnderTest) -> str:
 
 
 @SIZES
-async def test_two_runs_side_by_side(sizes: list[tuple[int, int]], tmp_path: Path) -> None:
+async def test_two_runs_side_by_side(sizes, tmp_path):
     for number in range(2):
         screen_runs.keep(tmp_path, screen_runs.result(started=START + 60 * number, slower=1 + number))
     async with open_screen(tmp_path) as board:
@@ -74,7 +70,7 @@ async def test_two_runs_side_by_side(sizes: list[tuple[int, int]], tmp_path: Pat
             assert board.at_home()
 
 
-async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path: Path) -> None:
+async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path):
     for number in range(8):
         slower = (1.5 if number >= 4 else 1.0) * (1 + 0.004 * (number % 4))
         made = screen_runs.result(started=START + 60 * number, slower=slower)
@@ -93,7 +89,7 @@ async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path: Path
         assert "worse: throughput -33.5 %" in text
 
 
-async def test_runs_that_are_not_comparable_are_marked_and_still_shown(tmp_path: Path) -> None:
+async def test_runs_that_are_not_comparable_are_marked_and_still_shown(tmp_path):
     screen_runs.keep(tmp_path, screen_runs.result(started=START), users=10)
     screen_runs.keep(tmp_path, screen_runs.result(started=START + 60), users=50)
     async with open_screen(tmp_path) as board:

@@ -1,10 +1,7 @@
 """The history on the screen: the table of kept runs and its keys."""
 
-from __future__ import annotations
-
 import os
 import threading
-from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -22,7 +19,7 @@ from confman_tui.tui.kept_runs.run_table import CHUNK, RunTable
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.help import HelpDialog
 from tests.support import screen_runs, screen_story
-from tests.support.screen import ScreenUnderTest, open_screen
+from tests.support.screen import open_screen
 from tests.support.waiting import until
 
 START = screen_story.START
@@ -32,7 +29,7 @@ SIZES = pytest.mark.parametrize(
 """One app at each size after the other: starting one for each would cost seconds."""
 
 
-def three(folder: Path) -> list[str]:
+def three(folder):
     """Three runs, newest first."""
     made = [
         screen_runs.keep(folder, screen_runs.result(started=START + 60 * number, slower=1 + number / 10), label=label)
@@ -41,7 +38,7 @@ def three(folder: Path) -> list[str]:
     return [one.id for one in reversed(made)]
 
 
-async def opened(board: ScreenUnderTest, runs: int = 1) -> HistoryScreen:
+async def opened(board, runs=1):
     """The history, its runs read."""
     await board.press("h")
     screen = board.app.screen
@@ -51,21 +48,19 @@ async def opened(board: ScreenUnderTest, runs: int = 1) -> HistoryScreen:
     return screen
 
 
-async def works(board: ScreenUnderTest, condition: Callable[[], object], what: str) -> None:
+async def works(board, condition, what):
     """Work on a thread of its own has come to this."""
     await until(condition, what)
     await board.pilot.pause()
 
 
-def shown_ids(screen: HistoryScreen) -> list[str]:
+def shown_ids(screen):
     return [row.id for row in screen.table.shown]
 
 
 @pytest.mark.heavy
 @SIZES
-async def test_h_shows_the_runs_newest_first_and_what_is_asked_is_seen_whole(
-    sizes: list[tuple[int, int]], tmp_path: Path
-) -> None:
+async def test_h_shows_the_runs_newest_first_and_what_is_asked_is_seen_whole(sizes, tmp_path):
     ids = three(tmp_path)
     async with open_screen(tmp_path) as board:
         for size in sizes:
@@ -90,7 +85,7 @@ async def test_h_shows_the_runs_newest_first_and_what_is_asked_is_seen_whole(
         assert board.asked("run_scenarios") == [], "no key of it touches the cluster"
 
 
-async def test_an_empty_history_says_that_there_is_no_run(tmp_path: Path) -> None:
+async def test_an_empty_history_says_that_there_is_no_run(tmp_path):
     async with open_screen(tmp_path / "none") as board:
         await board.press("h")
         await works(board, lambda: "no run was kept in" in board.text(), "the empty folder read")
@@ -102,7 +97,7 @@ async def test_an_empty_history_says_that_there_is_no_run(tmp_path: Path) -> Non
 
 
 @pytest.mark.heavy
-async def test_a_column_sorts_by_key_and_by_click_and_a_filter_finds(tmp_path: Path) -> None:
+async def test_a_column_sorts_by_key_and_by_click_and_a_filter_finds(tmp_path):
     ids = three(tmp_path)
     async with open_screen(tmp_path) as board:
         screen = await opened(board, 3)
@@ -130,7 +125,7 @@ async def test_a_column_sorts_by_key_and_by_click_and_a_filter_finds(tmp_path: P
 
 
 @pytest.mark.heavy
-async def test_l_labels_a_run_and_an_empty_text_takes_the_label_away(tmp_path: Path) -> None:
+async def test_l_labels_a_run_and_an_empty_text_takes_the_label_away(tmp_path):
     ids = three(tmp_path)
     store = RunStore(tmp_path)
     async with open_screen(tmp_path, (80, 24)) as board:
@@ -149,7 +144,7 @@ async def test_l_labels_a_run_and_an_empty_text_takes_the_label_away(tmp_path: P
 
 
 @pytest.mark.heavy
-async def test_o_writes_the_report_and_says_where(tmp_path: Path) -> None:
+async def test_o_writes_the_report_and_says_where(tmp_path):
     ids = three(tmp_path)
     async with open_screen(tmp_path, (80, 24)) as board:
         screen = await opened(board, 3)
@@ -164,7 +159,7 @@ async def test_o_writes_the_report_and_says_where(tmp_path: Path) -> None:
         assert board.app.screen is screen
 
 
-async def test_p_replays_a_run_and_question_mark_shows_the_keys(tmp_path: Path) -> None:
+async def test_p_replays_a_run_and_question_mark_shows_the_keys(tmp_path):
     ids = three(tmp_path)
     async with open_screen(tmp_path, (80, 24)) as board:
         screen = await opened(board, 3)
@@ -177,7 +172,7 @@ async def test_p_replays_a_run_and_question_mark_shows_the_keys(tmp_path: Path) 
         assert board.app.screen is screen
 
 
-async def test_d_asks_and_removes_the_marked_runs(tmp_path: Path) -> None:
+async def test_d_asks_and_removes_the_marked_runs(tmp_path):
     ids = three(tmp_path)
     async with open_screen(tmp_path, (80, 24)) as board:
         screen = await opened(board, 3)
@@ -196,7 +191,7 @@ async def test_d_asks_and_removes_the_marked_runs(tmp_path: Path) -> None:
 
 
 @pytest.mark.heavy
-async def test_damaged_folders_and_those_of_newer_versions_are_reported_and_the_rest_works(tmp_path: Path) -> None:
+async def test_damaged_folders_and_those_of_newer_versions_are_reported_and_the_rest_works(tmp_path):
     ids = three(tmp_path)
     (tmp_path / "runs" / ids[1] / "run.json").write_text('{"id": ')
     newer = screen_runs.keep(tmp_path, screen_runs.result(started=START + 600), schema_version=99)
@@ -220,7 +215,7 @@ async def test_damaged_folders_and_those_of_newer_versions_are_reported_and_the_
 
 
 @contextmanager
-def read_only(folder: Path) -> Iterator[None]:
+def read_only(folder):
     """Nothing can be written there; root gives up its rights for that long."""
     kept = [folder, *(one for one in folder.rglob("*") if one.is_dir())]
     root = os.geteuid() == 0
@@ -238,7 +233,7 @@ def read_only(folder: Path) -> Iterator[None]:
 
 
 @pytest.mark.heavy
-async def test_a_read_only_folder_is_read_and_labelling_says_why_not() -> None:
+async def test_a_read_only_folder_is_read_and_labelling_says_why_not():
     with TemporaryDirectory() as folder:
         output = Path(folder)
         ids = three(output)
@@ -254,7 +249,7 @@ async def test_a_read_only_folder_is_read_and_labelling_says_why_not() -> None:
                 await works(board, lambda: shown_ids(screen) == ids, "the runs read again")
 
 
-async def test_kept_runs_are_not_read_while_load_is_made_here(tmp_path: Path) -> None:
+async def test_kept_runs_are_not_read_while_load_is_made_here(tmp_path):
     three(tmp_path)
     run = (
         PhaseChanged(Phase.RUNNING, START + 3),
@@ -275,11 +270,11 @@ async def test_kept_runs_are_not_read_while_load_is_made_here(tmp_path: Path) ->
             assert "Not beside write-10u" in board.toasts()[-1]
 
 
-async def test_the_screen_goes_on_while_a_slow_disk_is_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_screen_goes_on_while_a_slow_disk_is_read(tmp_path, monkeypatch):
     three(tmp_path)
     goes_on, read = threading.Event(), reading.listing
 
-    def slow(store: RunStore) -> reading.Listing:
+    def slow(store):
         assert goes_on.wait(60)
         return read(store)
 
@@ -297,7 +292,7 @@ async def test_the_screen_goes_on_while_a_slow_disk_is_read(tmp_path: Path, monk
 
 
 @pytest.mark.heavy
-async def test_many_runs_are_laid_out_as_they_are_needed(tmp_path: Path) -> None:
+async def test_many_runs_are_laid_out_as_they_are_needed(tmp_path):
     many = 3 * CHUNK
     screen_runs.keep_many(tmp_path, many)
     async with open_screen(tmp_path) as board:
@@ -322,7 +317,7 @@ async def test_many_runs_are_laid_out_as_they_are_needed(tmp_path: Path) -> None
 
 
 @pytest.mark.heavy
-async def test_marks_are_seen_and_taken_away(tmp_path: Path) -> None:
+async def test_marks_are_seen_and_taken_away(tmp_path):
     three(tmp_path)
     async with open_screen(tmp_path, (60, 20)) as board:
         screen = await opened(board, 3)

@@ -1,9 +1,6 @@
 """Kept runs as rows: what each says, what fits, how they are sorted and found."""
 
-from __future__ import annotations
-
 from itertools import pairwise
-from typing import Any
 
 import pytest
 from rich.cells import cell_len
@@ -22,7 +19,7 @@ from confman_tui.tui.kept_runs.listing import (
 from tests.support.screen_runs import START, manifest
 
 
-def row(number: int = 0, **changes: Any) -> RunRow:
+def row(number=0, **changes):
     made = manifest(started=START + 60 * number, **changes)
     return RunRow(made.id, made)
 
@@ -47,12 +44,12 @@ DAMAGED = RunRow("2025-11-24T16.00.00-write-1u-small", None, "/x/run.json is bro
         (DAMAGED, Mood.DAMAGED, "damaged"),
     ],
 )
-def test_how_a_run_ended_is_a_glyph_and_words(made: RunRow, mood: Mood, words: str) -> None:
+def test_how_a_run_ended_is_a_glyph_and_words(made, mood, words):
     assert (made.mood, made.verdict) == (mood, words)
 
 
 @pytest.mark.parametrize("width", [40, 56, 76, 116, 196])
-def test_the_columns_fit_and_the_widest_screen_has_all(width: int) -> None:
+def test_the_columns_fit_and_the_widest_screen_has_all(width):
     chosen = columns_for(width)
     assert MARK_WIDTH + sum(cells + 1 for _, cells in chosen) <= width
     assert next(column.title for column, _ in chosen) == "when"
@@ -61,12 +58,12 @@ def test_the_columns_fit_and_the_widest_screen_has_all(width: int) -> None:
         assert all(cell_len(column.text(shown, cells)) <= cells for column, cells in chosen)
 
 
-def test_the_smallest_screen_still_says_when_what_and_how_fast() -> None:
+def test_the_smallest_screen_still_says_when_what_and_how_fast():
     titles = [column.title for column, _ in columns_for(56)]
     assert titles[:4] == ["when", "scenario", "req/s", "p99 ms"]
 
 
-def test_each_column_sorts_and_what_is_not_known_comes_last() -> None:
+def test_each_column_sorts_and_what_is_not_known_comes_last():
     fast = row(0, figures=Figures(rps=200.0, p99_us=9_000), label="b")
     slow = row(1, figures=Figures(rps=100.0, p99_us=30_000), label="a")
     none = row(2, complete=False)
@@ -84,7 +81,7 @@ def test_each_column_sorts_and_what_is_not_known_comes_last() -> None:
             assert order.words
 
 
-def test_a_filter_finds_each_of_its_words_anywhere() -> None:
+def test_a_filter_finds_each_of_its_words_anywhere():
     rows = [row(0, label="before the fix"), row(1, label="after the fix", tier="large"), DAMAGED]
     assert found(rows, "") == rows
     assert found(rows, "FIX write") == rows[:2]
@@ -94,7 +91,7 @@ def test_a_filter_finds_each_of_its_words_anywhere() -> None:
     assert found(rows, "nothing of it") == []
 
 
-def test_the_line_below_adds_to_the_columns() -> None:
+def test_the_line_below_adds_to_the_columns():
     said = about(row(label="before the fix", figures=GOOD, rate=200.0))
     for words in (
         "-write-10u-small",
@@ -112,7 +109,7 @@ def test_the_line_below_adds_to_the_columns() -> None:
     assert "newer version" in about(row(schema_version=99))
 
 
-def test_text_of_others_is_cleaned() -> None:
+def test_text_of_others_is_cleaned():
     hostile = RunRow("x", manifest(label="[red]\x1b[31m\u202e", scenario="a\nb"))
     for column, cells in columns_for(196):
         text = column.text(hostile, cells)
@@ -120,7 +117,7 @@ def test_text_of_others_is_cleaned() -> None:
     assert "\x1b" not in about(hostile)
 
 
-def test_a_step_stands_under_its_series() -> None:
+def test_a_step_stands_under_its_series():
     step: Manifest = manifest(kind="step", parent="2025-11-24T16.00.00-read-10u_users-small")
     name = next(column for column in COLUMNS if column.title == "scenario")
     assert name.text(RunRow(step.id, step), 20) == "· write-10u"

@@ -1,17 +1,12 @@
 """A kept run opened: the same widgets as live, filled from its folder."""
 
-from __future__ import annotations
-
-from pathlib import Path
-
 import pytest
 
-from confman_tui.results.store.manifest import Manifest
-from confman_tui.session.events import DrillEnded, Event
+from confman_tui.session.events import DrillEnded
 from confman_tui.tui.kept_runs.opened import OpenedDialog, OpenedDrill, OpenedScenario, OpenedSeries
 from confman_tui.tui.screens.dialog import Box, Dialog
 from tests.support import result_samples, screen_runs, screen_story
-from tests.support.screen import ScreenUnderTest, open_screen
+from tests.support.screen import open_screen
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.heavy
@@ -23,17 +18,17 @@ SIZES = pytest.mark.parametrize(
 """One app at each size after the other: starting one for each would cost seconds."""
 
 
-def story(skip: float = 0.0) -> list[tuple[float, Event]]:
+def story(skip=0.0):
     """write-10u of the story, in which the leader is killed, from 46 s on."""
     return [(at, event) for at, event in screen_story.election_run(START) if at >= START + skip or at == START]
 
 
-def keep_story(folder: Path) -> Manifest:
+def keep_story(folder):
     """The story's run, kept with its events."""
     return screen_runs.keep(folder, screen_runs.result(started=START + 46), story(46), label="before the fix")
 
 
-async def open_first(board: ScreenUnderTest) -> OpenedDialog:
+async def open_first(board):
     """Open the newest run, and wait for all that is read of it."""
     await board.press("h")
     history = board.app.screen
@@ -49,14 +44,14 @@ async def open_first(board: ScreenUnderTest) -> OpenedDialog:
     return screen
 
 
-async def at_the_end(board: ScreenUnderTest, box: Box) -> None:
+async def at_the_end(board, box):
     """Scroll to the last line by its key."""
     await board.press("end")
     await until(lambda: box.scroll_y == box.max_scroll_y > 0, "the end of scrolling")
     await board.pilot.pause()
 
 
-def whole_text(board: ScreenUnderTest) -> str:
+def whole_text(board):
     """All that the box says, by its own key for copying."""
     screen = board.app.screen
     assert isinstance(screen, Dialog)
@@ -65,7 +60,7 @@ def whole_text(board: ScreenUnderTest) -> str:
 
 
 @SIZES
-async def test_enter_opens_details_and_graphs_as_they_were_live(sizes: list[tuple[int, int]], tmp_path: Path) -> None:
+async def test_enter_opens_details_and_graphs_as_they_were_live(sizes, tmp_path):
     keep_story(tmp_path)
     async with open_screen(tmp_path) as board:
         for size in sizes:
@@ -96,7 +91,7 @@ async def test_enter_opens_details_and_graphs_as_they_were_live(sizes: list[tupl
         assert "30 s until" in board.text()
 
 
-async def test_a_run_that_was_broken_off_shows_what_there_is(tmp_path: Path) -> None:
+async def test_a_run_that_was_broken_off_shows_what_there_is(tmp_path):
     screen_runs.keep(tmp_path, None, story(46)[:-3], complete=False, started=START + 46)
     async with open_screen(tmp_path) as board:
         screen = await open_first(board)
@@ -106,7 +101,7 @@ async def test_a_run_that_was_broken_off_shows_what_there_is(tmp_path: Path) -> 
         assert text.count("█") > 20, "its requests up to then"
 
 
-async def test_damaged_files_are_reported_and_the_rest_is_shown(tmp_path: Path) -> None:
+async def test_damaged_files_are_reported_and_the_rest_is_shown(tmp_path):
     made = keep_story(tmp_path)
     folder = tmp_path / "runs" / made.id
     async with open_screen(tmp_path) as board:
@@ -127,7 +122,7 @@ async def test_damaged_files_are_reported_and_the_rest_is_shown(tmp_path: Path) 
         assert board.toasts()[-1].startswith("No replay: "), "there are no events"
 
 
-async def test_a_drill_and_a_series_open_as_they_end(tmp_path: Path) -> None:
+async def test_a_drill_and_a_series_open_as_they_end(tmp_path):
     drill = next(event for event in screen_story.drill(START, rounds=3) if isinstance(event, DrillEnded))
     screen_runs.keep_drill(tmp_path / "drill", drill)
     async with open_screen(tmp_path / "drill") as board:

@@ -1,9 +1,5 @@
 """Keys of the settings file that can't work are said before the screen starts."""
 
-from __future__ import annotations
-
-from pathlib import Path
-
 import pytest
 
 from confman_tui.core.errors import UsageError
@@ -24,7 +20,7 @@ from tests.support.waiting import until
         ({"zoom_in": "plus", "help": "+"}, "zoom_in and help share the key '+'"),
     ],
 )
-def test_wrong_keys_are_named(keymap: dict[str, str], said: str) -> None:
+def test_wrong_keys_are_named(keymap, said):
     with pytest.raises(UsageError) as caught:
         check_keymap(keymap)
     assert said in str(caught.value)
@@ -33,11 +29,11 @@ def test_wrong_keys_are_named(keymap: dict[str, str], said: str) -> None:
 @pytest.mark.parametrize(
     "keymap", [{}, {"kill": "f9"}, {"kill": "K,f9"}, {"stop": "k", "kill": "s"}, {"help": "m,question_mark"}]
 )
-def test_right_keys_pass(keymap: dict[str, str]) -> None:
+def test_right_keys_pass(keymap):
     assert check_keymap(keymap) == keymap
 
 
-async def test_the_users_keys_win_over_defaults_that_came_later(tmp_path: Path) -> None:
+async def test_the_users_keys_win_over_defaults_that_came_later(tmp_path):
     assert check_keymap({"kill": "b", "revive": "r"}) == {"kill": "b", "revive": "r", "put_back": ""}
     async with open_screen(tmp_path, keymap={"kill": "b"}) as board:
         assert "b kill leader" in board.text()
@@ -48,6 +44,6 @@ async def test_the_users_keys_win_over_defaults_that_came_later(tmp_path: Path) 
         assert board.asked("put_back") == []
 
 
-def test_the_app_does_not_start_with_wrong_keys(tmp_path: Path) -> None:
+def test_the_app_does_not_start_with_wrong_keys(tmp_path):
     with pytest.raises(UsageError):
         make_app(tmp_path, FakeSession(), TestClock(), keymap={"kill": "q", "quit": "q"})

@@ -1,11 +1,8 @@
 """``--help-keys``: the names that the table ``[keys]`` of the settings file takes."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import tomllib
-from pathlib import Path
 
 import pytest
 
@@ -15,7 +12,7 @@ from confman_tui.tui.keys.listing import listing
 from confman_tui.tui.keys.table import ACTIONS
 
 
-def test_each_action_has_a_line_that_the_settings_file_takes() -> None:
+def test_each_action_has_a_line_that_the_settings_file_takes():
     """The id as TOML wants it, the default key by its name, and the words of the help."""
     lines = {action.id: [x for x in listing().splitlines() if x.endswith(f"  {action.help}")] for action in ACTIONS}
     assert {len(found) for found in lines.values()} == {1}
@@ -25,7 +22,7 @@ def test_each_action_has_a_line_that_the_settings_file_takes() -> None:
     check_keymap(keys)
 
 
-def test_the_example_is_one() -> None:
+def test_the_example_is_one():
     _, _, example = listing().partition("\n  [keys]\n")
     keys = tomllib.loads(example)
     assert keys == {"kill": "K,f9"}
@@ -33,14 +30,12 @@ def test_the_example_is_one() -> None:
 
 
 @pytest.mark.parametrize("argv", [["--help-keys"], ["drill", "--help-keys"], ["--demo", "--help-keys"]])
-def test_the_flag_prints_it_and_nothing_else_happens(argv: list[str], capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_flag_prints_it_and_nothing_else_happens(argv, capsys):
     assert main(argv) == 0
     assert capsys.readouterr() == (f"{listing()}\n", "")
 
 
-def test_it_helps_also_where_the_settings_file_is_wrong(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_it_helps_also_where_the_settings_file_is_wrong(tmp_path, monkeypatch, capsys):
     """Who wrote a wrong table is who needs the list."""
     folder = tmp_path / "confman-tui"
     folder.mkdir()
@@ -51,7 +46,7 @@ def test_it_helps_also_where_the_settings_file_is_wrong(
     assert "kill" in capsys.readouterr().out
 
 
-def test_it_needs_no_textual() -> None:
+def test_it_needs_no_textual():
     code = "import sys, confman_tui.tui.keys.listing as l; l.listing(); print('textual' in sys.modules)"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert done.stdout.strip() == "False"

@@ -1,12 +1,8 @@
 """The replay of a run as an asciicast v3, held to the rules of that format."""
 
-from __future__ import annotations
-
 import json
 import re
 from itertools import pairwise
-from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -21,14 +17,14 @@ from tests.support.screen_story import START, election_run
 STORY = list(election_run(START))
 
 
-def kept_story(output_dir: Path) -> str:
+def kept_story(output_dir):
     """A kept run with the story's events; gives its id."""
     folder = kept(output_dir)
     record(folder.path, STORY)
     return folder.id
 
 
-def parsed(data: str) -> tuple[dict[str, Any], list[tuple[float, str, str]]]:
+def parsed(data):
     """Header and events with their times from the beginning, by the rules of asciicast v3: JSON lines; the first an
     object with version 3 and the terminal's size, each other an array of a time since the one before that is not
     negative, a code of one letter, and a text. Lines that begin with # are comments."""
@@ -56,7 +52,7 @@ def parsed(data: str) -> tuple[dict[str, Any], list[tuple[float, str, str]]]:
     return header, events
 
 
-def terminal(texts: list[str], columns: int, rows: int) -> list[str]:
+def terminal(texts, columns, rows):
     """What a terminal shows after these outputs; knows the sequences for places and looks only, and nothing else may
     occur."""
     cells = [[" "] * columns for _ in range(rows)]
@@ -76,9 +72,7 @@ def terminal(texts: list[str], columns: int, rows: int) -> list[str]:
 
 
 @pytest.mark.heavy
-def test_an_export_holds_to_the_format(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_an_export_holds_to_the_format(tmp_path, monkeypatch, capsys):
     """A marker at the fault and at the election, times as they were, and the screen whole at the end."""
     monkeypatch.setattr(export, "STEP_S", 12.0)
     monkeypatch.setattr(export, "CLOSE_STEP_S", 2.0)
@@ -104,7 +98,7 @@ def test_an_export_holds_to_the_format(
     assert "█" in "".join(shown[13:28]), "graphs have pixels"
 
 
-def test_frames_are_many_near_a_mark_and_bounded() -> None:
+def test_frames_are_many_near_a_mark_and_bounded():
     marks = [Mark(1030.0, "kill")]
     found = moments(1000.0, 1100.0, marks)
     assert found == sorted(set(found))
@@ -117,7 +111,7 @@ def test_frames_are_many_near_a_mark_and_bounded() -> None:
     assert max(after - before for before, after in pairwise(found)) < 120
 
 
-def test_wrong_input_is_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_wrong_input_is_named(tmp_path, capsys):
     run = kept_story(tmp_path)
     kept(tmp_path, 1)
     where = ["--output-dir", str(tmp_path)]
@@ -138,16 +132,14 @@ def test_wrong_input_is_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]
         assert sentence in capsys.readouterr().err, words
 
 
-def test_a_damaged_file_of_events_is_reported(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_damaged_file_of_events_is_reported(tmp_path, capsys):
     folder = kept(tmp_path)
     (folder.path / "events.ndjson.gz").write_bytes(b"nonsense")
     assert main(["export", folder.id, "--output-dir", str(tmp_path)]) == 2
     assert "is no file of events, or its beginning is damaged" in capsys.readouterr().err
 
 
-def test_a_place_that_can_not_be_written_is_named(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_place_that_can_not_be_written_is_named(tmp_path, monkeypatch, capsys):
     folder = kept(tmp_path)
     record(folder.path, STORY[:9])
     target = tmp_path / "none" / "x.cast"

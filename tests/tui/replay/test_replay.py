@@ -1,9 +1,6 @@
 """A replay shows what the live screen showed, moves through time, and touches nothing."""
 
-from __future__ import annotations
-
 import re
-from pathlib import Path
 
 import pytest
 from textual.binding import Binding
@@ -17,7 +14,7 @@ from confman_tui.tui.replay import keyframes
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.replay.keyframes import Keyframes, Picture
 from confman_tui.tui.replay.keys import REPLAY, replay_keymap
-from confman_tui.tui.state import UiState, initial
+from confman_tui.tui.state import initial
 from tests.support.event_files import record
 from tests.support.replayed import open_replay
 from tests.support.screen import NoLag, open_screen
@@ -30,7 +27,7 @@ INSTANTS = (31.2, 33.2, 38.0, 45.5, 46.4, 48.0, 51.2, 52.4, 53.6, 57.0)
 what can be started.)"""
 
 
-def comparable(lines: list[str]) -> list[str]:
+def comparable(lines):
     """The screen without what must differ: the line that says that it is a replay, the line of keys, and and the
     keys that start or stop something live."""
     table = next(number for number, line in enumerate(lines) if "key scenario" in line)
@@ -40,7 +37,7 @@ def comparable(lines: list[str]) -> list[str]:
 
 
 @pytest.mark.heavy
-async def test_the_screen_is_the_same_live_and_replayed(tmp_path: Path) -> None:
+async def test_the_screen_is_the_same_live_and_replayed(tmp_path):
     """At ten instants, whether it is played up to them or jumped to."""
     live: list[list[str]] = []
     async with open_screen(tmp_path, found=False) as board:
@@ -64,7 +61,7 @@ async def test_the_screen_is_the_same_live_and_replayed(tmp_path: Path) -> None:
             assert comparable(replay.lines()) == live[number], f"jumped to {INSTANTS[number]} s"
 
 
-async def test_it_says_that_it_is_a_replay_and_where_it_stands(tmp_path: Path) -> None:
+async def test_it_says_that_it_is_a_replay_and_where_it_stands(tmp_path):
     # a recorded end of the session does not end the replay
     story = [*STORY, (START + 57, PhaseChanged(Phase.CLOSED, START + 57))]
     async with open_replay(record(tmp_path, story)) as replay:
@@ -84,14 +81,14 @@ async def test_it_says_that_it_is_a_replay_and_where_it_stands(tmp_path: Path) -
         assert replay.app.return_code == 0
 
 
-async def test_the_smallest_screen_says_that_it_is_a_replay(tmp_path: Path) -> None:
+async def test_the_smallest_screen_says_that_it_is_a_replay(tmp_path):
     async with open_replay(record(tmp_path, STORY), (60, 20)) as replay:
         await replay.wait(52.0)
         assert "▶ REPLAY 00:52 of 00:57" in "\n".join(replay.lines()[:2])
 
 
 @pytest.mark.heavy
-async def test_the_keys_move_through_the_recording(tmp_path: Path) -> None:
+async def test_the_keys_move_through_the_recording(tmp_path):
     async with open_replay(record(tmp_path, STORY)) as replay:
         await replay.press("space", "right", "right")
         assert replay.position == pytest.approx(10.0)
@@ -121,7 +118,7 @@ async def test_the_keys_move_through_the_recording(tmp_path: Path) -> None:
         assert replay.app.clock.speed == 0.25
 
 
-async def test_the_next_election_is_not_passed_over_however_near_it_is(tmp_path: Path) -> None:
+async def test_the_next_election_is_not_passed_over_however_near_it_is(tmp_path):
     async with open_replay(record(tmp_path, STORY)) as replay:
         await replay.press("space")
         replay.app.seek(ELECTION - 0.5)
@@ -132,15 +129,13 @@ async def test_the_next_election_is_not_passed_over_however_near_it_is(tmp_path:
         assert replay.toasts() == ["No election begins after this moment."]
 
 
-async def test_neither_keys_nor_clicks_ask_the_session_for_anything(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_neither_keys_nor_clicks_ask_the_session_for_anything(tmp_path, monkeypatch):
     """Whatever they do live; and what would, is answered, which is no part of the recording."""
     async with open_replay(record(tmp_path, STORY)) as replay:
         sink = replay.app.source._sink
         asked: list[str] = []
 
-        def note(notice) -> None:
+        def note(notice):
             asked.append("refused")
             sink(notice)
 
@@ -162,7 +157,7 @@ async def test_neither_keys_nor_clicks_ask_the_session_for_anything(
         assert len(replay.app.state.log.lines) == lines
 
 
-def test_a_replay_has_its_own_bindings_only() -> None:
+def test_a_replay_has_its_own_bindings_only():
     commands = {binding.action for binding in ReplayApp.BINDINGS if isinstance(binding, Binding)}
     assert commands == {action.command for action in REPLAY.actions} | {"interrupt", "repaint"}
     live = {action.id for action in ACTIONS}
@@ -170,7 +165,7 @@ def test_a_replay_has_its_own_bindings_only() -> None:
     assert touching <= live - set(REPLAY.by_id)
 
 
-async def test_help_and_palette_offer_the_keys_of_a_replay_only(tmp_path: Path) -> None:
+async def test_help_and_palette_offer_the_keys_of_a_replay_only(tmp_path):
     async with open_replay(record(tmp_path, STORY), (120, 60)) as replay:
         await replay.press("question_mark")
         await replay.pilot.pause()
@@ -180,7 +175,7 @@ async def test_help_and_palette_offer_the_keys_of_a_replay_only(tmp_path: Path) 
         assert not re.search(r"Run write-10u", text)
 
 
-async def test_recorded_notes_come_over_the_screen_but_no_dialog_opens(tmp_path: Path) -> None:
+async def test_recorded_notes_come_over_the_screen_but_no_dialog_opens(tmp_path):
     story: list[tuple[float, Event]] = [*saturated_run(START)]
     story += [(START + 20, event) for event in drill(START, 2)]
     async with open_replay(record(tmp_path, story)) as replay:
@@ -191,20 +186,20 @@ async def test_recorded_notes_come_over_the_screen_but_no_dialog_opens(tmp_path:
         assert replay.app.screen is not replay.app.dashboard
 
 
-async def test_skipped_events_are_reported(tmp_path: Path) -> None:
+async def test_skipped_events_are_reported(tmp_path):
     path = record(tmp_path, STORY)
     path.write_bytes(path.read_bytes()[:-40])
     async with open_replay(path) as replay:
         assert "events.ndjson.gz: a damaged part was left out" in replay.toasts()[0]
 
 
-def test_keys_of_the_settings_file_hold_where_they_do_not_collide() -> None:
+def test_keys_of_the_settings_file_hold_where_they_do_not_collide():
     """A key that moves through the recording is not taken away; actions that a replay lacks are forgotten."""
     keymap = {"help": "f1", "kill": "K", "graphs": "n", "details": "d,space", "picture": "P"}
     assert replay_keymap(keymap) == {"help": "f1", "picture": "P"}
 
 
-def test_each_key_of_a_replay_means_one_thing() -> None:
+def test_each_key_of_a_replay_means_one_thing():
     keys = [key for action in REPLAY.actions for key in action.key.split(",")]
     assert len(set(keys)) == len(keys)
 
@@ -213,17 +208,17 @@ def test_each_key_of_a_replay_means_one_thing() -> None:
 
 
 @pytest.fixture
-def dense(monkeypatch: pytest.MonkeyPatch) -> None:
+def dense(monkeypatch):
     """A keyframe after every ten events."""
     monkeypatch.setattr(keyframes, "EVENTS_APART", 10)
 
 
-def blank() -> UiState:
+def blank():
     """The state before the first event."""
     return initial(CATALOGUE)
 
 
-def visible(picture: Picture) -> tuple[object, ...]:
+def visible(picture):
     """What a picture shows, as values."""
     state, history = picture.state, picture.history
     rows = [(row.status, row.requests, row.sample, row.result, dict(row.failed)) for row in state.shown_rows]
@@ -241,7 +236,7 @@ def visible(picture: Picture) -> tuple[object, ...]:
 
 
 @pytest.mark.usefixtures("dense")
-def test_a_picture_is_what_all_events_before_make_of_it(tmp_path: Path) -> None:
+def test_a_picture_is_what_all_events_before_make_of_it(tmp_path):
     """Wherever it is asked for, in whatever order, and however often: keyframes stay as they were made."""
     story = [*STORY, (START + 58, PhaseChanged(Phase.IDLE, START + 58))]
     frames = Keyframes(RecordedEvents(record(tmp_path, story)), blank)
@@ -252,14 +247,14 @@ def test_a_picture_is_what_all_events_before_make_of_it(tmp_path: Path) -> None:
         assert visible(frames.at(count)) == visible(fresh), count
 
 
-def test_the_marks_of_a_recording(tmp_path: Path) -> None:
+def test_the_marks_of_a_recording(tmp_path):
     frames = Keyframes(RecordedEvents(record(tmp_path, STORY)), blank)
     assert [(mark.at, mark.words) for mark in frames.faults] == [(ELECTION, "kill :6100 (you)")]
     assert [mark.at for mark in frames.elections] == [ELECTION]
     assert ":6200" in frames.elections[0].words
 
 
-def test_an_event_that_makes_no_sense_is_left_out_for_good(tmp_path: Path) -> None:
+def test_an_event_that_makes_no_sense_is_left_out_for_good(tmp_path):
     senseless = (START + 5, WritesAcknowledged(((START + 5, -7),), START + 5))
     story = [*STORY[:20], senseless, *STORY[20:]]
     recording = RecordedEvents(record(tmp_path, story))
@@ -269,7 +264,7 @@ def test_an_event_that_makes_no_sense_is_left_out_for_good(tmp_path: Path) -> No
     assert frames.at(len(recording)).state.log.total > 0
 
 
-def test_an_unknown_event_costs_nothing_else(tmp_path: Path) -> None:
+def test_an_unknown_event_costs_nothing_else(tmp_path):
     """As one of a newer version."""
     path = record(tmp_path, STORY)
     recording = RecordedEvents(path)
