@@ -132,7 +132,7 @@ def parse_nodes(text: str) -> tuple[str, ...]:
     nodes: list[str] = []
     for part in parts:
         node = parse_node(part)
-        if node in nodes:
+        if {node.replace("//localhost:", "//127.0.0.1:"), node.replace("//127.0.0.1:", "//localhost:")} & {*nodes}:
             raise UsageError(f"the list of nodes names {node} twice: name each node once")
         nodes.append(node)
     return tuple(nodes)

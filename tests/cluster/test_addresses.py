@@ -126,6 +126,7 @@ def test_a_list_gives_one_to_nine_different_nodes_or_an_error(urls):
         (" , ", "empty"),
         (f"{A},,{B}", "empty address"),
         (f"{A},{A}/", "twice"),
+        (f"{A},http://localhost:6100", "twice"),
         (f"{A},HTTP://127.0.0.1:6100", "twice"),
         (f"{A},nonsense", "nonsense"),
         (",".join(f"http://h:{port}" for port in range(1, 11)), "10 addresses"),
