@@ -437,7 +437,7 @@ def test_possible_values_are_those_that_some_order_of_the_writes_leaves(writes, 
     if not acknowledged:
         possible.add(None)
     for last in writes:
-        if last.outcome is WriteOutcome.REFUSED:
+        if last.outcome in (WriteOutcome.REFUSED, WriteOutcome.NOT_SENT):
             continue
         after = [other for other in acknowledged if other is not last and other.started > last.ended]
         if last.outcome is WriteOutcome.UNKNOWN or not after:
