@@ -174,6 +174,7 @@ def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, mon
     # neither being late nor flooding may depend on how fast this machine is
     monkeypatch.setattr("confman_tui.load.workers.master.LATE_S", DEADLINE_S)
     monkeypatch.setattr("confman_tui.load.workers.worker_record._MESSAGES_PER_S", 60)
+    monkeypatch.setattr("locust.runners.HEARTBEAT_LIVENESS", DEADLINE_S)  # heartbeats wait behind the flood
     with port.joined(len(BAD) + 1) as fakes:
         port.engine.set_targets(server.url, (server.url,))
         samples: list[SecondSample] = []
@@ -201,8 +202,8 @@ def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, mon
         assert outcome.per_node == {server.url: outcome.requests}
         assert all(sample.worker_cpu.keys() <= {"worker-1", "worker-2"} for sample in samples)
         for fake, name in zip(fakes, [*BAD, "a flood"], strict=True):
-            (said,) = [one for one in port.troubles if one.startswith(f"{fake.name} sent ") or f"{fake.name}: " in one]
-            assert "was dropped" in said or name == "a defect", name
+            (said,) = [one for one in port.troubles if f"{fake.name} " in one or f"{fake.name}: " in one]
+            assert (f"{fake.name}: " if name == "a defect" else "was dropped") in said, name
             assert "the run goes on" in said, name
         assert shown_plainly([*port.troubles, outcome.invalid])
         assert len(port.troubles) == len(fakes)
