@@ -18,12 +18,12 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 ALL: dict[str, tuple[list[str], list[str]]] = {
-    "observer_effect": ([], ["--repeat", "1", "--seconds", "3"]),
+    "observer_effect": ([], ["--repeat", "1", "--seconds", "6"]),
     "watch_cost": ([], ["--repeat", "1", "--seconds", "2", "--idle", "5"]),
     "drawing_cost": ([], ["--rounds", "2"]),
     "read_check_cost": ([], ["--rounds", "2"]),
     "booking": ([], ["--writes", "1000000", "--pairs", "3", "--engine-pairs", "2", "--seconds", "2"]),
-    "memory": ([], ["--quick"]),
+    "memory": (["reads", "mixed", "writes"], ["--quick"]),
     "watch_week": ([], ["--days", "0.3"]),
     "screen_output": ([], []),
     "graph_cost": ([], []),

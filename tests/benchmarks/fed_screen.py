@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import tempfile
 import threading
-from collections.abc import Sequence
 from pathlib import Path
 
 from confman_tui.cluster.elections import FaultKind
@@ -54,41 +53,11 @@ class FedConductor:
     def leave_behind(self) -> str:
         return ""
 
-    def run_scenarios(self, names: Sequence[str]) -> None: ...
-
-    def stop(self) -> None: ...
-
-    def choose_tier(self, tier: str) -> None: ...
-
-    def change_rate(self, factor: float) -> None:
-        """Nothing."""
-
-    def override(
-        self, users: int | None, duration_s: float | None, payload_bytes: int | None = None, rate: float | None = None
-    ) -> None: ...
-    def vary(
-        self, user_steps: tuple[int, ...], payload_steps: tuple[int, ...], warmup_s: float, repeat: int
-    ) -> None: ...
-    def sweep(self, sizes: tuple[int, ...]) -> None: ...
-
-    def put_back(self) -> None: ...
-
-    def note_screen_lag(self, seconds: float) -> None: ...
-
-    def remove_leftovers(self) -> None: ...
-
-    def retry(self) -> None: ...
-
-    def start_demo(self) -> None: ...
-
     def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
         raise FaultRefusedError("made-up events: there is no node to do this to")
 
-    def cause_fault(self, kind: FaultKind, node: str) -> None: ...
-
-    def revive(self) -> None: ...
-
-    def drill(self, kind: FaultKind, rounds: int) -> None: ...
+    def __getattr__(self, command):
+        return lambda *_, **__: None
 
 
 def main() -> int:

@@ -85,7 +85,7 @@ class FedEngine:
         self.block = ""
         """The value that all writes have."""
 
-    def set_targets(self, leader: str | None, ready: tuple[str, ...], nodes: tuple[str, ...] = ()) -> None:
+    def set_targets(self, *_):
         """Nothing is sent anywhere."""
 
     def run(self, plan: Any, *, on_sample: Any, observer: Any) -> Future[Any]:
@@ -118,7 +118,7 @@ class FedEngine:
         environment.create_local_runner()
         files = CsvFiles(environment, plan.csv_prefix)
         shared = context.RunContext(plan, TargetBoard(), observer)
-        self.block = json.loads(shared.writes.next().body)["value"]
+        self.block = json.loads(shared.writes.next().request.body)["value"]
         recorder, totals = Recorder(begun), RunTotals(begun, plan.warmup_s)
         environment.events.request.add_listener(recorder.on_request)
         return environment.events.request.fire, files, shared, recorder, totals
