@@ -39,6 +39,7 @@ def manifest_for(
         payload_bytes=settings.payload_bytes,
         workers=settings.workers + settings.expect_workers,
         request_timeout_s=settings.request_timeout_s,
+        poll_timeout_s=settings.poll_timeout_s,
         watch=Watch(poll_s=settings.poll_s, alert_s=settings.poll_alert_s, probe_s=settings.probe_s),
         versions=here.versions,
         machine=here.machine,

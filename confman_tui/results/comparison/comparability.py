@@ -64,6 +64,7 @@ _WORTH_A_NOTE: dict[str, _Property] = {
     "warm-up": lambda run: f"{run.warmup_s:g} s",
     "workers": lambda run: f"{run.workers}",
     "--request-timeout": lambda run: None if run.request_timeout_s is None else f"{run.request_timeout_s:g} s",
+    "--poll-timeout": lambda run: None if run.poll_timeout_s is None else f"{run.poll_timeout_s:g} s",
     **{name: _version(name) for name in _PACKAGES},
 }
 

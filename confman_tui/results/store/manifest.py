@@ -127,6 +127,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     entries_before: int | None = None
     """Entries on the cluster before it."""
     request_timeout_s: float | None = None
+    poll_timeout_s: float | None = None
     faults: str = ""
     """The fault schedule in the form of ``--faults``; empty if there was none."""
     watch: Watch | None = None

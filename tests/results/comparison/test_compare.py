@@ -134,16 +134,18 @@ def test_the_runs_of_one_side_must_agree_too(tmp_path):
 
 
 def test_unknown_properties_count_as_equal_and_lesser_differences_are_notes(tmp_path):
-    old = keep(tmp_path, "old", figures_of(1))
+    old = keep(tmp_path, "old", figures_of(1), poll_timeout_s=0.39)
     new = keep(
         *(tmp_path, "new", figures_of(2)),
         machine=msgspec.structs.replace(MACHINE, model=""),
         watch=None,
+        poll_timeout_s=2.0,
         warmup_s=2.0,
         duration_s=30.0,
         versions={"confman-tui": "0.3.0"},
     )
     notes = compare_runs([old], [new]).notes
+    assert "they differ in --poll-timeout: 0.39 s against 2 s" in notes
     assert "they differ in warm-up: 0 s against 2 s" in notes
     assert "they differ in confman-tui: 0.2.0 against 0.3.0" in notes
     assert any("15.0 against 30.0 s" in note for note in notes)
