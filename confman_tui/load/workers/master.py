@@ -263,7 +263,7 @@ class Master:
             return
         node = self.runner.clients.get(worker.id)
         if node is not None and node.state == STATE_MISSING:
-            self.lose(worker, f"{worker.name} has not answered for {at - worker.last_message_at:.0f} s and is given up")
+            self.lose(worker, f"{worker.name} has missed its heartbeats and is given up")
         elif worker.in_run and not worker.late and worker.drained is None and at - worker.last_message_at > LATE_S:
             worker.late = True
             self.trouble(worker, f"{worker.name} is late: it has sent nothing for {at - worker.last_message_at:.1f} s")
