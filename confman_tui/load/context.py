@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from math import inf
 from pathlib import Path
 from typing import Any
@@ -76,9 +77,13 @@ class RunContext:
         self._users = 0
         self._texts: set[str] = set()
         self._short: dict[str, str] = {}
+        if any(node.startswith("https:") for node in board.current.nodes):
+            # reading the CAs must not count as the latency of the first requests; a wrong file fails those
+            with suppress(UsageError):
+                self.ssl_context()
 
     def ssl_context(self, cafile: str | None = None) -> Any:
-        """The TLS context of all users, made when the first one needs it. geventhttpclient's own choice of CAs,
+        """The TLS context of all users, made once. geventhttpclient's own choice of CAs,
         ``cafile``, is left aside. Raises UsageError, as `confman_tui.cluster.tls.make_context` does."""
         if self._ssl_context is None:
             from gevent.ssl import SSLContext  # that of the standard library would hold up the hub

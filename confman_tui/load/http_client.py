@@ -17,12 +17,15 @@ once the library sends a request once, takes such bounds, and costs no more.
 from __future__ import annotations
 
 import select
+import socket
 from collections.abc import Callable
 from time import perf_counter
 from typing import Any
 from urllib.parse import urlsplit
 
 import gevent
+import gevent.resolver.thread
+import gevent.threadpool  # both now: gevent would import them within the first request to a name
 from gevent.monkey import get_original
 from gevent.socket import wait
 from geventhttpclient.connectionpool import ConnectionPool
@@ -39,6 +42,7 @@ _NEXT_BYTES = 64 * 1024
 _poll = get_original("select", "poll")
 """That of the standard library also under the stock command, where gevent's, which lets other users run, stands in its
 place."""
+_getaddrinfo = get_original("socket", "getaddrinfo")
 _READABLE = select.POLLIN | select.POLLPRI | select.POLLHUP | select.POLLERR
 
 
@@ -55,7 +59,12 @@ class _Pool(ConnectionPool):
     _answered: Any = None
 
     def _resolve(self) -> list[Any]:
-        return sorted(super()._resolve(), key=lambda info: bool(info[-1] != self._answered))
+        host, port = self._connection_host, self._connection_port
+        try:
+            # gevent would hand even an address to a thread, which adds milliseconds to the request
+            return list(_getaddrinfo(host.encode(), port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST))
+        except socket.gaierror:
+            return sorted(super()._resolve(), key=lambda info: bool(info[-1] != self._answered))
 
     def _connect_socket(self, sock: Any, address: Any) -> Any:
         sock.connect(address)

@@ -34,6 +34,8 @@ CHILDREN_EVERY_S = 5.0
 """Seconds between two searches for this program's child processes."""
 LEAST_SEARCH_S, MOST_SEARCH_S = 3.0, 60.0
 """Seconds until the first search for a node's process is repeated; doubled after each failed one."""
+PREPARE_S = 0.5
+"""Longest wait of a run for a search, which may hang on a name server."""
 SCREEN_LAG_EVERY_S = 1.5
 """The screen reports its lag about once a second; a longer silence than this also counts as lag."""
 
@@ -227,6 +229,7 @@ class GeneratorWatch:
         self._phase = 0.0
         self._screen: tuple[float, float] | None = None
         self._wake = asyncio.Event()
+        self._has_read = asyncio.Event()
         self._task: asyncio.Task[None] | None = None
 
     def start(self) -> None:
@@ -245,10 +248,18 @@ class GeneratorWatch:
         """Take the screen's reported lag. Any thread; called about once a second."""
         self._screen = (self._clock(), seconds)
 
+    async def prepare_run(self) -> None:
+        """Search for new processes now: beside a run's first requests, that would add to their latency."""
+        self._meter.look_again()
+        self._has_read.clear()
+        self._wake.set()
+        with suppress(TimeoutError):
+            async with asyncio.timeout(PREPARE_S):
+                await self._has_read.wait()
+
     def begin_run(self) -> None:
         """Note the start of a run, whose first second must not include earlier use."""
         self.align(self._clock())
-        self._meter.look_again()
         self._wake.set()
 
     def align(self, at: float) -> None:
@@ -265,6 +276,8 @@ class GeneratorWatch:
                     await self._wake.wait()
             self._wake.clear()
             reading = await asyncio.to_thread(self._meter.read)
+            if not self._wake.is_set():
+                self._has_read.set()
             loop_lag, at = self._loop_lag(), self._clock()
             if reading.seconds < LEAST_WAIT_S:
                 continue

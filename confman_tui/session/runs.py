@@ -191,6 +191,7 @@ async def new_run(session: Session, plan: RunPlan, stem: str = "", schedule: Sch
     """Prepare the workers and count the entries. The run itself begins with `Engine.run`. Returns soon after a stop,
     for which the caller must check. Raises UsageError if its writes would not fit into the cluster."""
     await session.wait_for_workers()
+    await session.cluster.watch.prepare_run()
     entries_before = await session.cluster.count_entries() or 0  # None after a stop: the run will not begin
     space = await session.cluster.dataset.space() if plan.write_share else Space()
     space.check(plan.scenario, _planned_writes(plan), plan.payload_bytes)

@@ -10,12 +10,15 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.cluster.key_registry import read_registry
+from confman_tui.cluster.tls import TlsOptions
 from confman_tui.cluster.write_outcome import value_digest
 from confman_tui.core.errors import UsageError
-from confman_tui.load.context import from_variables
+from confman_tui.load.context import RunContext, from_variables
 from confman_tui.load.entries import WriteMaker
+from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.settings.payload_kinds import PayloadKind
 from tests.support.load_runs import plan, replace
+from tests.support.tls_cluster import Authority
 
 
 def maker(
@@ -167,3 +170,10 @@ def test_namespaces_are_a_json_list_as_in_the_original_suite_or_names_with_comma
         "bench-small-001",
         "bench-small-000",
     ]
+
+
+def test_the_cas_are_read_before_the_first_request(tmp_path):
+    authority, board = Authority(tmp_path), TargetBoard(Targets(nodes=("https://127.0.0.1:1",)))
+    shared = RunContext(replace(plan(), tls=TlsOptions(ca_file=str(authority.file))), board)
+    authority.file.unlink()
+    assert len(shared.ssl_context().get_ca_certs()) == 1

@@ -4,6 +4,7 @@ import socket
 from concurrent.futures import ThreadPoolExecutor
 from time import perf_counter
 
+import gevent
 import pytest
 
 from confman_tui.cluster.write_outcome import WriteOutcome
@@ -124,3 +125,17 @@ def test_an_answer_that_comes_before_the_request_is_whole_is_read(client):
 def test_a_header_cannot_hold_another():
     with pytest.raises(ValueError, match="line break"):
         Credentials(CONFMANS_ACCESS, "a\r\nX-Other: b").lines({})
+
+
+@pytest.mark.parametrize(("host", "threads"), [("127.0.0.1", 0), ("localhost", 1)])
+def test_only_names_go_to_the_resolvers_threads(client, server, host, threads):
+    def started():
+        try:
+            assert ask(client, server.url.replace("127.0.0.1", host)).whole
+            return gevent.get_hub().threadpool.size
+        finally:
+            client.close()
+            gevent.get_hub().destroy()
+
+    with ThreadPoolExecutor(1) as fresh:
+        assert fresh.submit(started).result(DEADLINE_S) == threads

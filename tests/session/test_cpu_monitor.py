@@ -12,6 +12,7 @@ import pytest
 
 from confman_tui.cluster.local_nodes import local_nodes, processes_of
 from confman_tui.load.cpu_wait import waited_s
+from confman_tui.session import cpu_monitor
 from confman_tui.session.cpu_monitor import LEAST_SEARCH_S, CpuMeter, GeneratorWatch
 from confman_tui.session.events import Event, GeneratorWatched
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -252,3 +253,22 @@ async def test_a_screen_that_hangs_is_late_though_it_notes_nothing():
     assert watch._screen_lag(now[0]) == 0.002
     now[0] += 4.0
     assert watch._screen_lag(now[0]) == 3.5
+
+
+async def test_the_nodes_processes_are_found_before_a_run_begins(monkeypatch):
+    monkeypatch.setattr(cpu_monitor, "PREPARE_S", DEADLINE_S)
+    monkeypatch.setattr(cpu_monitor, "PERIOD_S", 3600.0)
+    answering = []
+    with child(LISTEN, "0", "idle") as (_, port):
+        node = f"http://127.0.0.1:{port}"
+        measure = CpuMeter([node], own_pids=None, answering=lambda: answering)
+        watch = GeneratorWatch(measure, lambda: 0.0, lambda event: None)
+        watch.start()
+        try:
+            await watch.prepare_run()
+            answering.append(node)
+            await watch.prepare_run()
+        finally:
+            await watch.stop()
+        # a share takes two readings of a process
+        assert node in measure.read().nodes
