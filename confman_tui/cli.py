@@ -98,12 +98,12 @@ def _run(resolved: Resolved) -> int:
     """Run the front end for the command. Each one needs slow imports, so only the chosen one is imported."""
     settings = resolved.settings
     if settings.ca_file is not None or settings.cert_file is not None:
-        from confman_tui.cluster.tls import TlsOptions
+        from confman_tui.clients.tls import TlsOptions
 
         TlsOptions.of(settings).check()
     _check_thresholds(resolved)
     if settings.faults is not None or (settings.command in (BENCH, DRILL) and FaultMeans.of(vars(settings)).commands):
-        from confman_tui.session.fault_plan import check_faults
+        from confman_tui.session.running.fault_plan import check_faults
 
         check_faults(settings)
     if settings.command == DEMO:

@@ -15,9 +15,9 @@ from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, TextIO
 
-from confman_tui.cluster.leader_requests import StoppedError
+from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.states import FactKind
-from confman_tui.cluster.stopping import unless_stopped
 from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.clock import now
 from confman_tui.core.streams import write_result
@@ -29,9 +29,6 @@ from confman_tui.results.headline import headline
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.series_table import series_table
-from confman_tui.session import changes
-from confman_tui.session.connection import MakeDemo
-from confman_tui.session.drill import run_drill as run_session_drill
 from confman_tui.session.event_text import EventLine, Topic, line_of
 from confman_tui.session.events import (
     DrillEnded,
@@ -48,13 +45,16 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from confman_tui.session.exit_reasons import ExitReasons
-from confman_tui.session.leftovers import in_use, nothing_to_remove
-from confman_tui.session.series import run_series
-from confman_tui.session.series import run_sweep as run_session_sweep
+from confman_tui.session.running import changes
+from confman_tui.session.running.drill import run_drill as run_session_drill
+from confman_tui.session.running.series import run_series
+from confman_tui.session.running.series import run_sweep as run_session_sweep
 from confman_tui.session.session import Session
-from confman_tui.session.watch_lines import last_line
-from confman_tui.session.watch_lines import line_of as watch_line_of
-from confman_tui.session.watching import WatchSession, session_for
+from confman_tui.session.target.connection import MakeDemo
+from confman_tui.session.target.leftovers import in_use, nothing_to_remove
+from confman_tui.session.watch.watch_lines import last_line
+from confman_tui.session.watch.watch_lines import line_of as watch_line_of
+from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
 
 PLAIN_EVERY_S = 5.0

@@ -16,6 +16,8 @@ import pysyncobj  # noqa: F401 - for what it does to the socket module, which is
 import pytest
 from hypothesis import HealthCheck, settings
 
+from tests.support.ready_cluster import ready_cluster
+
 PROGRAMS = Path(__file__).parent / "program"
 PROGRAMS_WITHIN = 2 / 3
 """Share of the other modules between which the programs' are placed."""
@@ -91,3 +93,17 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         ordered.extend(chain.from_iterable([*programs[placed:due], tests]))
         placed = due
     items[:] = ordered if others else items
+
+
+@pytest.fixture(scope="session")
+def demo():
+    """Three nodes that nobody harms."""
+    with ready_cluster(3, (300, 600)) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def mortal():
+    """Three nodes to kill and pause."""
+    with ready_cluster(3, (300, 600)) as cluster:
+        yield cluster

@@ -1,7 +1,3 @@
-"""Confman as a client sees it: its API, the state of its nodes, elections, writes and faults."""
+"""The cluster's state: membership, polling, health and elections."""
 
-import sys
-from typing import Any, cast
-
-# If it can, httpx imports its own command line with rich and pygments, which takes as long as the rest of it.
-cast(dict[str, Any], sys.modules).setdefault("httpx._main", None)
+import confman_tui.clients  # noqa: F401 - makes the import of httpx fast

@@ -20,7 +20,7 @@ from itertools import pairwise
 
 from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.cluster.write_verdict import majority
+from confman_tui.history.write_verdict import majority
 
 GONE_S = 1.0
 """A node that gave no answer for this long had stopped answering. This is the shortest usual election timeout: a

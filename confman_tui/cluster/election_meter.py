@@ -6,13 +6,13 @@ from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
 
+from confman_tui.cluster.attribution import SLACK_S, FaultHistory
+from confman_tui.cluster.downtime.gaps import SETTLE_S, WriteStream
 from confman_tui.cluster.election_cause import AnswerLog
 from confman_tui.cluster.elections import Election, Fault
-from confman_tui.cluster.faults.attribution import SLACK_S, FaultHistory
 from confman_tui.cluster.open_election import OpenElection, Step
 from confman_tui.cluster.recovery import MOST_SPAN_S, back_at, rate_before
 from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, Fact, FactKind, Poll
-from confman_tui.cluster.writes.gaps import SETTLE_S, WriteStream
 
 RECOVERY_LIMIT_S = 60.0
 """How long to look for the recovery; after that it stays unknown."""

@@ -23,7 +23,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from confman_tui.cluster.node_names import NodeNames
+from confman_tui.clients.node_names import NodeNames
 from confman_tui.cluster.states import FAILED_POLL_STATES, NodeState, NodeView, Poll, PollKind
 
 _FIRST_HEARTBEATS_S = 0.5

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
+from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.election_cause import GONE_S, AnswerLog, Answers, Evidence, judge
 from confman_tui.cluster.elections import Election, ElectionCause, Fault
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.cluster.writes.gaps import WriteStream
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,14 +17,14 @@ from math import ceil
 
 import httpx
 
-from confman_tui.cluster.addresses import is_loopback, normalise
-from confman_tui.cluster.bounds import HEALTH_BYTES
-from confman_tui.cluster.exchange import compression_of
-from confman_tui.cluster.http_failures import GATEWAY, classify, plain
-from confman_tui.cluster.light_transport import LightTransport
-from confman_tui.cluster.redirects import FOLLOWED, OTHERS, cleaned
+from confman_tui.clients.addresses import is_loopback, normalise
+from confman_tui.clients.bounds import HEALTH_BYTES
+from confman_tui.clients.exchange import compression_of
+from confman_tui.clients.http_failures import GATEWAY, classify, plain
+from confman_tui.clients.light_transport import LightTransport
+from confman_tui.clients.redirects import FOLLOWED, OTHERS, cleaned
+from confman_tui.clients.tls import plain_context
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.cluster.tls import plain_context
 from confman_tui.cluster.watch_mode import DEADLINE_S, DEFAULT_POLL_S, LATE_POLL_S
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
@@ -42,7 +42,7 @@ IDENTIFY_EVERY_S = 2.0
 """Least seconds between two logins for the polls of one node: a wrong password must not keep the cluster busy."""
 
 Identify = Callable[[Mapping[str, str], str], Awaitable[Mapping[str, str]]]
-"""See `confman_tui.cluster.exchange.Exchange.headers_instead_of`."""
+"""See `confman_tui.clients.exchange.Exchange.headers_instead_of`."""
 
 
 def parse_answer(

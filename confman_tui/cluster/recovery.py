@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from math import ceil
 
-from confman_tui.cluster.writes.ack_history import BINS_PER_SECOND, AckHistory
+from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory
 
 RECOVERED_SHARE = 0.9
 """Share of the previous throughput that counts as recovered."""

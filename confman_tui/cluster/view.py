@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.leadership import ELECTED_S, ClusterRecord, NodeRecord
-from confman_tui.cluster.node_names import short_names
 from confman_tui.cluster.states import FAILED_STATES, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
 
 _FAILURE_FACTS: dict[NodeState, FactKind] = {

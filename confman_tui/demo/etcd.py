@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Literal
 
-from confman_tui.cluster.faults.control import WithoutLinks
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.errors import UsageError
 from confman_tui.demo.datafolder import DataFolder
 from confman_tui.demo.processes import Node, Processes
+from confman_tui.faults.control import WithoutLinks
 from confman_tui.systems import ETCD
 
 LONGEST_TIMEOUT_MS = 50_000

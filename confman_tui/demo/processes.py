@@ -18,8 +18,7 @@ from types import TracebackType
 from typing import Literal, Self
 from urllib.parse import urlsplit
 
-from confman_tui.cluster.addresses import MAX_NODES
-from confman_tui.cluster.faults.control import EndedNode, FaultRefusedError
+from confman_tui.clients.addresses import MAX_NODES
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.demo import disk
@@ -28,6 +27,7 @@ from confman_tui.demo.datafolder import DataFolder
 from confman_tui.demo.disk import DamagedError
 from confman_tui.demo.ending import LOG, way_on, why_ended, word_for
 from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_PORT_TAKEN
+from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import StatusError, System
 
@@ -61,7 +61,7 @@ class Node:
 
 
 class Processes:
-    """The part of a `confman_tui.cluster.faults.control.DemoControl` that is the same for all programs that nodes can
+    """The part of a `confman_tui.faults.control.DemoControl` that is the same for all programs that nodes can
     run. A subclass says how one is launched (`_launch`).
 
     All methods are thread-safe. Nodes always end with this process, even after SIGKILL.

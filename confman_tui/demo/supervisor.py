@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Literal
 
-from confman_tui.cluster.faults.control import FaultRefusedError
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.demo.datafolder import DataFolder
 from confman_tui.demo.node_contract import Heal, Impair, Isolate, NodeCommand, NodeOptions
 from confman_tui.demo.processes import Node, Processes
+from confman_tui.faults.control import FaultRefusedError
 
 COMPACT_AFTER = 10_000
 """Log entries after which a node writes a snapshot and starts a new log."""

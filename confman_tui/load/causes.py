@@ -13,9 +13,9 @@ import ssl
 import gevent
 from geventhttpclient.response import HTTPConnectionClosed, HTTPParseError
 
-from confman_tui.cluster.redirects import cleaned
-from confman_tui.cluster.write_outcome import WriteOutcome
+from confman_tui.clients.redirects import cleaned
 from confman_tui.core.lacking import Lack, lacking
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.http_client import AnswerTooLarge
 from confman_tui.load.run_model import CAUSE_WORDS, OWN_CAUSES, Cause
 from confman_tui.systems.interface import Meaning, Outcome

@@ -14,15 +14,14 @@ from math import inf
 from pathlib import Path
 from typing import Any
 
-from confman_tui.cluster.addresses import normalise
-from confman_tui.cluster.bounds import entry_bytes
-from confman_tui.cluster.key_registry import read_registry
-from confman_tui.cluster.node_names import full_name, short_names
-from confman_tui.cluster.redirects import target_of
-from confman_tui.cluster.tls import make_context
-from confman_tui.cluster.write_outcome import WriteObserver
+from confman_tui.clients.addresses import normalise
+from confman_tui.clients.bounds import entry_bytes
+from confman_tui.clients.node_names import full_name, short_names
+from confman_tui.clients.redirects import target_of
+from confman_tui.clients.tls import make_context
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
+from confman_tui.history.write_outcome import WriteObserver
 from confman_tui.load.credentials import Credentials
 from confman_tui.load.entries import WriteMaker, reads_of
 from confman_tui.load.run_model import RunPlan
@@ -30,6 +29,7 @@ from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import ROUTES, TargetBoard, Targets
 from confman_tui.settings.scenarios import Reads, Target
 from confman_tui.settings.values import MAX_PAYLOAD, shown
+from confman_tui.workloads.data.key_registry import read_registry
 
 _SIGN_EVERY_S = 0.05
 """Least time between two reports of trouble: a failing cluster can produce thousands of failures a second."""
@@ -84,7 +84,7 @@ class RunContext:
 
     def ssl_context(self, cafile: str | None = None) -> Any:
         """The TLS context of all users, made once. geventhttpclient's own choice of CAs,
-        ``cafile``, is left aside. Raises UsageError, as `confman_tui.cluster.tls.make_context` does."""
+        ``cafile``, is left aside. Raises UsageError, as `confman_tui.clients.tls.make_context` does."""
         if self._ssl_context is None:
             from gevent.ssl import SSLContext  # that of the standard library would hold up the hub
 

@@ -16,8 +16,8 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from confman_tui.cluster.redirects import NO_OTHERS
-from confman_tui.cluster.write_outcome import WriteObserver
+from confman_tui.clients.redirects import NO_OTHERS
+from confman_tui.history.write_outcome import WriteObserver
 from confman_tui.load.locust_logs import LogCapture
 from confman_tui.load.locust_setup import prepare
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample

@@ -6,13 +6,13 @@ import random
 from collections.abc import Iterable
 from functools import partial
 
-from confman_tui.cluster.seeded_values import seeded_value
-from confman_tui.cluster.write_outcome import bytes_digest
+from confman_tui.history.write_outcome import bytes_digest
 from confman_tui.load.payloads import maker_of
 from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import KnownValue, Read, Request, Writer
+from confman_tui.workloads.data.seeded_values import seeded_value
 
 _MOST_BYTES = 32 * 1024 * 1024
 """Bytes of values kept for comparison. Beyond that, only the beginning and the length of each value are compared."""
@@ -60,7 +60,7 @@ class Write:
         self.request = Request(writer.method, path, body, writer.headers)
         self._writer = writer
         self.digest = digest
-        """`confman_tui.cluster.write_outcome.value_digest` of the value; 0 where the writes are not recorded in a
+        """`confman_tui.history.write_outcome.value_digest` of the value; 0 where the writes are not recorded in a
         ledger."""
         self.started = 0.0
         """When it was first sent; set by the user."""

@@ -1,7 +1,7 @@
 """One request of a user, from the first byte to its judgement, even if it is sent twice on the way.
 
 Redirects are followed here, since each carries the API key: a 307 or 308 once, to a configured node, with method, body
-and headers as they were (`confman_tui.cluster.redirects`). A request whose token has expired is repeated with a new
+and headers as they were (`confman_tui.clients.redirects`). A request whose token has expired is repeated with a new
 one. A 200 counts only when it is what was asked for.
 """
 
@@ -10,7 +10,7 @@ from __future__ import annotations
 from time import perf_counter
 from typing import Protocol
 
-from confman_tui.cluster.redirects import FOLLOWED, OTHERS
+from confman_tui.clients.redirects import FOLLOWED, OTHERS
 from confman_tui.load import causes
 from confman_tui.load.causes import RequestFailure
 from confman_tui.load.context import RunContext

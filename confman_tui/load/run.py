@@ -14,8 +14,8 @@ from locust.env import Environment
 from locust.event import Events
 
 from confman_tui.cluster.watch_mode import late_write_s
-from confman_tui.cluster.write_outcome import WriteObserver
 from confman_tui.core.clock import now
+from confman_tui.history.write_outcome import WriteObserver
 from confman_tui.load import context, users
 from confman_tui.load.http_client import CONNECTION_TIMEOUT_S
 from confman_tui.load.locust_csv import CsvFiles

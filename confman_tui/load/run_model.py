@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from pathlib import Path
 
-from confman_tui.cluster.tls import MACHINE_CAS, TlsOptions
+from confman_tui.clients.tls import MACHINE_CAS, TlsOptions
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads, Target
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
@@ -98,8 +98,8 @@ class RunPlan:
     request_timeout_s: float = REQUEST_TIMEOUT_S
     """How long a request may take until its whole answer is there."""
     seeded_bytes: int = 0
-    """Size of the values under ``keys``, which this program made (`confman_tui.cluster.seeded_values`); 0: not known,
-    and a read counts whatever value it gives."""
+    """Size of the values under ``keys``, which this program made (`confman_tui.workloads.data.seeded_values`); 0: not
+    known, and a read counts whatever value it gives."""
     tls: TlsOptions = MACHINE_CAS
     """Which certificates of nodes are accepted."""
     payload_kind: PayloadKind = PayloadKind.RANDOM

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
-from confman_tui.cluster.redirects import NO_OTHERS
+from confman_tui.clients.redirects import NO_OTHERS
 from confman_tui.settings.scenarios import Reads
 
 

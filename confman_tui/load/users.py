@@ -29,9 +29,9 @@ import gevent
 from locust import FastHttpUser, events, task
 from locust.exception import StopUser
 
-from confman_tui.cluster.write_outcome import WriteOutcome
 from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, UsageError
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load import context, locust_hacks
 from confman_tui.load.causes import RequestFailure, of_error
 from confman_tui.load.context import RunContext

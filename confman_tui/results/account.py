@@ -15,8 +15,8 @@ from enum import StrEnum
 from itertools import takewhile
 
 from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteWindow
-from confman_tui.cluster.node_return import NodeReturn
 from confman_tui.cluster.watched import Watched
+from confman_tui.faults.node_return import NodeReturn
 from confman_tui.results.cluster_events import (
     ClusterChanged,
     ElectionMeasured,

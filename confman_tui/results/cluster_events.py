@@ -8,8 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
-from confman_tui.cluster.node_return import NodeReturn
 from confman_tui.cluster.states import ClusterView, Fact
+from confman_tui.faults.node_return import NodeReturn
 
 
 @dataclass(frozen=True, slots=True)

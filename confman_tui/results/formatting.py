@@ -6,7 +6,7 @@ import math
 from datetime import datetime
 from textwrap import wrap
 
-from confman_tui.cluster.node_names import full_name
+from confman_tui.clients.node_names import full_name
 
 NOTHING = "-"
 """Stands for a figure that is not known."""

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from statistics import median
 
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.formatting import milliseconds, rate, seconds
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.statistics.repeats import added_verdicts, typical

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from confman_tui.cluster.write_verdict import BrokenKey, Verification
 from confman_tui.core.errors import EXIT_LOST, ExitReason
+from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series, SeriesKind
 from confman_tui.results.statistics.repeats import MOST_BROKEN_KEYS
 from confman_tui.results.thresholds.evaluation import judged_again

@@ -6,14 +6,14 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Literal
 
+from confman_tui.checks.reads.availability import NodeAvailability
+from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.elections import Election, Fault, FaultKind
-from confman_tui.cluster.metrics.activity import NodeActivity
-from confman_tui.cluster.node_return import NodeReturn
-from confman_tui.cluster.reads.availability import NodeAvailability
-from confman_tui.cluster.reads.judgement import ReadsVerdict
 from confman_tui.cluster.watch_mode import WatchUse
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import ExitReason, exit_code_of
+from confman_tui.faults.node_return import NodeReturn
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.generator_use import GeneratorUse
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.load.saturation import GeneratorBound

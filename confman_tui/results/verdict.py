@@ -10,7 +10,6 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import (
     EXIT_GENERATOR_BOUND,
     EXIT_INTERRUPTED,
@@ -27,6 +26,7 @@ from confman_tui.core.errors import (
     ExitReason,
     exit_code_of,
 )
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series, ThresholdState
 from confman_tui.results.statistics.repeats import runs_of
 from confman_tui.results.tables.read_words import read_check_words

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.cluster.faults.injector import FaultPlan
+from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import Sink
 from confman_tui.settings.volume import Volume
 
@@ -77,7 +77,7 @@ class SessionCommands(Protocol):
         second, or more on a busy machine.
 
         Raises:
-            confman_tui.cluster.faults.control.FaultRefusedError: the fault is not possible.
+            confman_tui.faults.control.FaultRefusedError: the fault is not possible.
         """
 
     def cause_fault(self, kind: FaultKind, node: str) -> None:

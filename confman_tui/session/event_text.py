@@ -10,11 +10,11 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from enum import StrEnum
 
+from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.cluster.node_return import NodeReturn
-from confman_tui.cluster.reads.judgement import ReadsVerdict
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.faults.node_return import NodeReturn
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results import formatting
 from confman_tui.results.account import (
     Name,

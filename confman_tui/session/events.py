@@ -9,11 +9,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from enum import StrEnum
 
+from confman_tui.checks.reads.judgement import ReadsVerdict, StaleRead
+from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.elections import Election
-from confman_tui.cluster.metrics.activity import NodeScrape
-from confman_tui.cluster.reads.judgement import ReadsVerdict, StaleRead
 from confman_tui.cluster.watch_mode import WatchPace
-from confman_tui.cluster.write_verdict import BrokenKey, Verification
+from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.run_model import SecondSample
 from confman_tui.load.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.cluster_events import ClusterChanged as ClusterChanged

@@ -1,8 +1,8 @@
 """The session: owns the cluster, its data, the load engine and the stop, and opens and closes them.
 
 Both front ends use it: the headless one in its own event loop, the screen on a separate thread
-(`confman_tui.session.session_thread`). `confman_tui.session.series`, `runs` and `drill` do the measuring, and `changes`
-applies the user's changes; they all get the session. Front ends never measure anything themselves.
+(`confman_tui.session.session_thread`). `confman_tui.session.running.series`, `runs` and `drill` do the measuring, and
+`changes` applies the user's changes; they all get the session. Front ends never measure anything themselves.
 """
 
 from __future__ import annotations
@@ -13,10 +13,10 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from confman_tui.cluster.addresses import port_of
-from confman_tui.cluster.api import NotConfmanError
-from confman_tui.cluster.leader_requests import StoppedError
-from confman_tui.cluster.stopping import unless_stopped
+from confman_tui.clients.addresses import port_of
+from confman_tui.clients.api import NotConfmanError
+from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_LEFT, ClusterError
 from confman_tui.load.engine import Engine
@@ -24,15 +24,15 @@ from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.thresholds.asked import chosen_of, every_run
-from confman_tui.session.amending import amend
-from confman_tui.session.connection import Connection, MakeDemo, start_demo
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.exit_reasons import ExitReasons
-from confman_tui.session.finding import find_cluster
-from confman_tui.session.late_writes import LateCheck
 from confman_tui.session.patience import Patience
-from confman_tui.session.run_keeping import RunKeeping
-from confman_tui.session.run_recorder import ScenarioRun
+from confman_tui.session.saving.amending import amend
+from confman_tui.session.saving.late_writes import LateCheck
+from confman_tui.session.saving.run_keeping import RunKeeping
+from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.target.connection import Connection, MakeDemo, start_demo
+from confman_tui.session.target.finding import find_cluster
 from confman_tui.session.workers import SETTLE_S, WorkerWait, worker_plan
 from confman_tui.settings import Settings, volume
 from confman_tui.settings.volume import UnconfirmedVolumeError, Volume

@@ -14,19 +14,19 @@ from collections.abc import Callable, Coroutine, Sequence
 from typing import Any
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.cluster.faults.control import FaultRefusedError
-from confman_tui.cluster.faults.injector import FaultPlan
 from confman_tui.core import event_loop
 from confman_tui.core.clock import now
-from confman_tui.session import changes
-from confman_tui.session.activities import BY_PERSON, Activities, Activity
-from confman_tui.session.connection import Connection, MakeDemo
-from confman_tui.session.drill import run_drill
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import Phase, PhaseChanged, Sink
 from confman_tui.session.exit_reasons import ExitReasons
-from confman_tui.session.series import run_sweep
+from confman_tui.session.running import changes
+from confman_tui.session.running.activities import BY_PERSON, Activities, Activity
+from confman_tui.session.running.drill import run_drill
+from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
-from confman_tui.session.watching import session_for
+from confman_tui.session.target.connection import Connection, MakeDemo
+from confman_tui.session.watch.watching import session_for
 from confman_tui.settings import Settings
 from confman_tui.settings.volume import Volume
 

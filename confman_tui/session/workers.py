@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 from typing import Any
 
-from confman_tui.cluster.addresses import is_loopback
+from confman_tui.clients.addresses import is_loopback
 from confman_tui.core.clock import Clock
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WaitProgress, WorkerPlan

@@ -249,7 +249,7 @@ class Metrics:
 
     path: str
     series: Mapping[str, Sequence[Series]]
-    """By field of `confman_tui.cluster.metrics.totals.NodeTotals`: what is summed there."""
+    """By field of `confman_tui.clients.metrics.totals.NodeTotals`: what is summed there."""
     space: tuple[Series, Series] | None = None
     """Bytes that the node may store, and those in use; None: there is no such limit."""
 

@@ -13,8 +13,8 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import errors, signals
 from confman_tui.core.lacking import reason_of
 from confman_tui.load.locust_setup import prepare
-from confman_tui.session.connection import MakeDemo
 from confman_tui.session.session_thread import SessionThread
+from confman_tui.session.target.connection import MakeDemo
 from confman_tui.settings import Resolved, check_keys, themes
 from confman_tui.settings.setting import WATCH
 

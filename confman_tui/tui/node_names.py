@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from confman_tui.cluster.node_names import short_names
+from confman_tui.clients.node_names import short_names
 from confman_tui.tui.text import clean
 
 

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field, replace
 from confman_tui.cluster.elections import Election, Fault, FaultKind, WriteWindow
 from confman_tui.cluster.states import ClusterView
 from confman_tui.cluster.watched import Watched
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import EXIT_NO_CLUSTER
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import SecondSample
 from confman_tui.load.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult, Series, ThresholdResult

@@ -3,7 +3,7 @@ is at its limit."""
 
 from __future__ import annotations
 
-from confman_tui.cluster.node_names import short_names
+from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.states import STATE_WORDS, UNREACHABLE_STATES, ClusterView, NodeState
 from confman_tui.cluster.watched import Watched
 from confman_tui.load.run_model import SecondSample

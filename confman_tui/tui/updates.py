@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.cluster.node_names import short_names
-from confman_tui.cluster.write_verdict import BrokenKey
+from confman_tui.clients.node_names import short_names
+from confman_tui.history.write_verdict import BrokenKey
 from confman_tui.results.headline import headline
 from confman_tui.results.late_phantoms import result_with_late
 from confman_tui.session.events import (

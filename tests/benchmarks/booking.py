@@ -17,9 +17,9 @@ from collections.abc import Callable
 
 import psutil
 
-from confman_tui.cluster.write_outcome import WriteObserver, WriteOutcome
-from confman_tui.cluster.writes.ledger import WriteBook
+from confman_tui.checks.durability.ledger import WriteBook
 from confman_tui.core.clock import now
+from confman_tui.history.write_outcome import WriteObserver, WriteOutcome
 from tests.support.keys import ADMIN
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))

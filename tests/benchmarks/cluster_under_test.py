@@ -15,14 +15,14 @@ from urllib.parse import urlsplit
 
 import psutil
 
-from confman_tui.cluster.client import ConfmanClient
-from confman_tui.cluster.seeded_values import seeded_value
+from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.errors import ClusterError
 from confman_tui.demo.etcd import EtcdCluster
 from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.systems import ETCD
 from confman_tui.systems.interface import Access
+from confman_tui.workloads.data.seeded_values import seeded_value
 from tests.support.demo_client import ask_on
 from tests.support.keys import ADMIN
 from tests.support.waiting import wait_for

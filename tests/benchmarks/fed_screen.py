@@ -10,9 +10,9 @@ import threading
 from pathlib import Path
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.cluster.faults.control import FaultRefusedError
-from confman_tui.cluster.faults.injector import FaultPlan
 from confman_tui.core import clock
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import Phase, PhaseChanged, Sink
 from confman_tui.tui.run_screen import run
 from confman_tui.tui.start_options import UiOptions

@@ -33,7 +33,7 @@ from typing import Any, NamedTuple, TextIO
 
 import psutil
 
-from confman_tui.cluster.writes.ledger import WriteLedger
+from confman_tui.checks.durability.ledger import WriteLedger
 
 BOUND_MB = 250
 SHARES = {"reads": 0.0, "mixed": 0.2, "writes": 1.0}
@@ -126,7 +126,7 @@ class FedEngine:
     async def _outcome(self, plan: Any, on_sample: Any, observer: Any) -> Any:
         from dataclasses import replace
 
-        from confman_tui.cluster.write_outcome import WriteOutcome
+        from confman_tui.history.write_outcome import WriteOutcome
         from confman_tui.load import causes, users
         from confman_tui.load.run_model import Cause
 
@@ -246,14 +246,14 @@ def watch_of(cluster: Any) -> Callable[[float, bool], None]:
 
 async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, Any]:
     """Run through the hour; what it needed, in MB."""
-    from confman_tui.cluster.writes.verification import verify
+    from confman_tui.checks.durability.verification import verify
     from confman_tui.headless import Printer
     from confman_tui.results.files.summary import json_document
     from confman_tui.results.tables.results_table import results_table
-    from confman_tui.session.connection import Connection
     from confman_tui.session.events import ScenarioStarted
-    from confman_tui.session.finding import ClusterFound
-    from confman_tui.session.run_recorder import ScenarioRun
+    from confman_tui.session.saving.run_recorder import ScenarioRun
+    from confman_tui.session.target.connection import Connection
+    from confman_tui.session.target.finding import ClusterFound
     from confman_tui.settings import resolve
 
     clock = Time()

@@ -12,7 +12,7 @@ import sys
 from pathlib import Path
 
 from confman_tui.cli import main
-from confman_tui.cluster.observer.client import Observer
+from confman_tui.observer.client import Observer
 
 VARIABLE = "READ_CHECK_COST_FILE"
 """Names the file. It holds `CHECKED` or `UNCHECKED`."""

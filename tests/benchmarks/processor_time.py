@@ -10,7 +10,7 @@ from typing import Self
 
 import psutil
 
-from confman_tui.cluster.observer import process as observer_process
+from confman_tui.observer import process as observer_process
 
 ROLES = ("nodes", "poller", "other")
 """``other`` is the program without the process that polls (and the stock command, all of it)."""

@@ -20,7 +20,8 @@ from pathlib import Path
 from confman_tui.cluster.elections import Fault, FaultKind, WriteWindow
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.load.saturation import GeneratorSample
-from confman_tui.session.event_file import EventsWriter
+from confman_tui.session.event_log.event_file import EventsWriter
+from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import (
     ClusterChanged,
     ElectionMeasured,
@@ -33,7 +34,6 @@ from confman_tui.session.events import (
     WindowClosed,
     WritesAcknowledged,
 )
-from confman_tui.session.replay import RecordedEvents
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.start_options import UiOptions
 from tests.support import screen_story

@@ -8,12 +8,12 @@ import asyncio
 import time
 from urllib.parse import urlsplit
 
-from confman_tui.cluster import seeding
-from confman_tui.cluster.client import ConfmanClient
-from confman_tui.cluster.seeded_values import seeded_value
+from confman_tui.clients.client import ConfmanClient
 from confman_tui.core import event_loop
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access
+from confman_tui.workloads.data import seeding
+from confman_tui.workloads.data.seeded_values import seeded_value
 from tests.benchmarks.cluster_under_test import NAMESPACES, SIZE, cluster_under_test
 
 

@@ -17,12 +17,14 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from confman_tui.cluster.metrics.activity import NodeScrape
+from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.cluster.watched import Watched
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_folder import RunFolder
+from confman_tui.session.event_log.recording import EVENTS, Recording
+from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import (
     ClusterChanged,
     ElectionMeasured,
@@ -31,8 +33,6 @@ from confman_tui.session.events import (
     MetricsScraped,
     WatchModeChanged,
 )
-from confman_tui.session.recording import EVENTS, Recording
-from confman_tui.session.replay import RecordedEvents
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui import updates
 from confman_tui.tui.history.history import History

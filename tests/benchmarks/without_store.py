@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 
 from confman_tui.cli import main
-from confman_tui.session.run_keeping import RunKeeping
+from confman_tui.session.saving.run_keeping import RunKeeping
 
 
 def begin_run(*_: object, **__: object) -> None:

@@ -9,10 +9,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.election_meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.cluster.writes.gaps import WriteStream
 from tests.support.replay import DATA, EPOCH, NODES, Replay, answer, cluster, led_by, timeline, trial
 
 A, B, C = NODES

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.redirects import target_of
+from confman_tui.clients.redirects import target_of
 from confman_tui.cluster.states import FactKind, NodeState, PollKind
 from confman_tui.cluster.view import ViewMachine
 from tests.support.timelines import NODES, A, B, C, answer, failure, rows_of

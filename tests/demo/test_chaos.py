@@ -6,8 +6,8 @@ import time
 
 import pytest
 
-from confman_tui.cluster.faults.control import FaultRefusedError
 from confman_tui.demo.supervisor import DemoCluster
+from confman_tui.faults.control import FaultRefusedError
 from tests.support.demo_client import health, wait_agreed
 from tests.support.demo_writers import Writers, lost
 from tests.support.waiting import wait_for

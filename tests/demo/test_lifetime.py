@@ -14,12 +14,12 @@ from pathlib import Path
 import psutil
 import pytest
 
-from confman_tui.cluster.faults.control import FaultRefusedError
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.demo import datafolder
 from confman_tui.demo.etcd import EtcdCluster
 from confman_tui.demo.ports import choose
 from confman_tui.demo.supervisor import DemoCluster
+from confman_tui.faults.control import FaultRefusedError
 from tests.support.demo_client import ask, wait_agreed
 from tests.support.program import runs
 from tests.support.waiting import DEADLINE_S, wait_for

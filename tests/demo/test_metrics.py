@@ -4,7 +4,7 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 from pysyncobj.node import Node
 
-from confman_tui.cluster.metrics.exposition import parse
+from confman_tui.clients.metrics.exposition import parse
 from confman_tui.demo import heartbeats
 from confman_tui.demo.heartbeats import HeartbeatRounds
 from confman_tui.demo.metrics import NodeMetrics

@@ -6,10 +6,10 @@ import sys
 
 import pytest
 
-from confman_tui.cluster.faults.control import FaultRefusedError
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.demo.etcd import EtcdCluster
 from confman_tui.demo.supervisor import DemoCluster
+from confman_tui.faults.control import FaultRefusedError
 from tests.support.program import environment, runs
 from tests.support.waiting import DEADLINE_S, wait_for
 

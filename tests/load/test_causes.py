@@ -6,7 +6,7 @@ import ssl
 
 import pytest
 
-from confman_tui.cluster.write_outcome import WriteOutcome
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load import causes
 from confman_tui.load.run_model import Cause
 from confman_tui.settings.scenarios import Target

@@ -9,14 +9,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.cluster.key_registry import read_registry
-from confman_tui.cluster.tls import TlsOptions
-from confman_tui.cluster.write_outcome import value_digest
+from confman_tui.clients.tls import TlsOptions
 from confman_tui.core.errors import UsageError
+from confman_tui.history.write_outcome import value_digest
 from confman_tui.load.context import RunContext, from_variables
 from confman_tui.load.entries import WriteMaker
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.settings.payload_kinds import PayloadKind
+from confman_tui.workloads.data.key_registry import read_registry
 from tests.support.load_runs import plan, replace
 from tests.support.tls_cluster import Authority
 

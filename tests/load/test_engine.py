@@ -13,7 +13,7 @@ from dataclasses import replace
 import pytest
 from locust.runners import LocalRunner
 
-from confman_tui.cluster.write_outcome import WriteOutcome
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load import users
 from confman_tui.load.context import context_of
 from confman_tui.load.engine import Engine, EngineBusyError, EngineClosedError

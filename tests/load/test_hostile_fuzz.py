@@ -16,12 +16,12 @@ from hypothesis import strategies as st
 from locust.env import Environment
 from locust.event import Events
 
-from confman_tui.cluster.seeded_values import seeded_value
 from confman_tui.load import context, users
 from confman_tui.load.causes import RequestFailure
 from confman_tui.load.run_model import Cause
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.settings.scenarios import Target
+from confman_tui.workloads.data.seeded_values import seeded_value
 from tests.support.hostile_servers import HostileServer
 from tests.support.keys import ADMIN
 from tests.support.load_runs import Book, plan, replace

@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.cluster.seeded_values import seeded_value
-from confman_tui.cluster.write_outcome import WriteOutcome
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.load.saturation import BoundRule
 from confman_tui.settings.scenarios import Target
+from confman_tui.workloads.data.seeded_values import seeded_value
 from tests.support.hostile_servers import Asked, HostileServer, drip, endless, honest, http
 from tests.support.load_runs import Book, plan, replace, run, run_until_written
 from tests.support.waiting import DEADLINE_S

@@ -7,7 +7,7 @@ from time import perf_counter
 import gevent
 import pytest
 
-from confman_tui.cluster.write_outcome import WriteOutcome
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.credentials import Credentials
 from confman_tui.load.http_client import Client
 from confman_tui.load.run_model import Cause

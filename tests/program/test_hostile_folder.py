@@ -3,15 +3,15 @@ has a test of its own (`tests/core/test_child_process.py`); what takes long to s
 
 import pytest
 
-from confman_tui.cluster.faults.guard import Guard, Task
-from confman_tui.cluster.observer.client import Observer
-from confman_tui.cluster.observer.messages import ObserverOptions
-from confman_tui.cluster.observer.shared_times import SharedWriteTimes
+from confman_tui.checks.durability.ledger import WriteBook
 from confman_tui.cluster.states import Poll
 from confman_tui.cluster.watch_mode import WatchPace
-from confman_tui.cluster.writes.ledger import WriteBook
+from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.faults.guard import Guard, Task
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerPlan
+from confman_tui.observer.client import Observer
+from confman_tui.observer.messages import ObserverOptions
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.charts.spec import Rows
 from tests.support.graph_spec import spec

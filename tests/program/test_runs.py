@@ -11,9 +11,9 @@ from hdrh.log import HistogramLogReader
 from confman_tui.load.histogram import DIGITS, HIGHEST_US, LOWEST_US
 from confman_tui.results.store.commands import run_runs
 from confman_tui.results.store.run_store import RunStore
-from confman_tui.session.event_reader import EventsReader
+from confman_tui.session.event_log.event_reader import EventsReader
+from confman_tui.session.event_log.recording import EVENTS
 from confman_tui.session.events import SampleRecorded
-from confman_tui.session.recording import EVENTS
 from confman_tui.settings import resolve
 from tests.support import result_samples
 from tests.support.kept_runs import kept

@@ -24,7 +24,7 @@ def home(tmp_path):
 
 NODE, POLLING, RENDERER = (
     "confman_tui.demo.node",
-    "confman_tui.cluster.observer.process",
+    "confman_tui.observer.process",
     "confman_tui.tui.charts.renderer",
 )
 

@@ -20,7 +20,7 @@ from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
 
-POLLING = "confman_tui.cluster.observer.process"
+POLLING = "confman_tui.observer.process"
 WORKER = "confman_tui.load.workers.local_worker"
 
 

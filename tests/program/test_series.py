@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.cluster.client import ConfmanClient
+from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.errors import EXIT_INTERRUPTED, UsageError
 from confman_tui.session.events import (
     SampleRecorded,
@@ -22,7 +22,7 @@ from confman_tui.session.events import (
     SeriesStepEnded,
     SweepRefused,
 )
-from confman_tui.session.series import run_series, run_sweep
+from confman_tui.session.running.series import run_series, run_sweep
 from confman_tui.session.session import Session
 from tests.support.confman_server import Server
 from tests.support.keys import ADMIN

@@ -9,7 +9,7 @@ from confman_tui.cli import make_demo
 from confman_tui.results.contents import load
 from confman_tui.results.model import ThresholdState
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ThresholdsChanged
-from confman_tui.session.series import run_series
+from confman_tui.session.running.series import run_series
 from confman_tui.session.session import Session
 from tests.support.program import run
 from tests.support.session_events import RecordedEvents, settings_for

@@ -10,7 +10,7 @@ from urllib.request import urlopen
 
 import pytest
 
-from confman_tui.session.event_reader import EventsReader
+from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.events import ElectionMeasured
 from tests.support.counting_cluster import CountingCluster
 from tests.support.odd_servers import free_port

@@ -15,7 +15,7 @@ import zmq
 from confman_tui.cli import make_demo
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.session.events import Phase, PhaseChanged
-from confman_tui.session.series import run_series
+from confman_tui.session.running.series import run_series
 from confman_tui.session.session import Session
 from confman_tui.settings.worker_token import VARIABLE
 from tests.support.confman_server import Server

@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.cluster.metrics.exposition import parse
+from confman_tui.clients.metrics.exposition import parse
 from confman_tui.systems import CONFMAN
 from confman_tui.systems import confman_metrics as names
 from tests.support.demo_client import ask

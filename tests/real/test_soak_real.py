@@ -12,8 +12,8 @@ import os
 
 import pytest
 
-from confman_tui.cluster.faults.control import FaultRefusedError
-from confman_tui.cluster.faults.local_process import find_listener
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.local_process import find_listener
 from tests.support.real_cluster import VARIABLE
 from tests.support.soak import SECONDS, soak
 

@@ -7,8 +7,8 @@ import sys
 
 import pytest
 
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import UsageError
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.contents import load, results_only
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.summary import save_result

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.reads.judgement import Promise, ReadsVerdict, StaleRead
+from confman_tui.checks.reads.judgement import Promise, ReadsVerdict, StaleRead
 from confman_tui.results import formatting
 from confman_tui.results.files.election_files import write_elections
 from confman_tui.results.files.reads_files import write_reads

@@ -16,7 +16,7 @@ from confman_tui.results.files.series_files import save_series, series_document
 from confman_tui.results.model import Series, SeriesKind, SeriesPoint
 from confman_tui.results.statistics.series_shape import knee_of, slope_of
 from confman_tui.results.tables.series_table import noise_lines, series_table, text_bar, value_words, verdict_of
-from confman_tui.session.series import _with_size
+from confman_tui.session.running.series import _with_size
 from tests.support import result_samples
 
 

@@ -8,9 +8,9 @@ from itertools import pairwise
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.session import changes
 from confman_tui.session.events import Level, NoticeGiven, RateChanged, SampleRecorded, ScenarioStarted
-from confman_tui.session.series import run_series
+from confman_tui.session.running import changes
+from confman_tui.session.running.series import run_series
 from confman_tui.session.session import Session
 from confman_tui.settings import resolve
 from tests.support.confman_server import Server

@@ -10,11 +10,10 @@ import pytest
 
 from confman_tui.cli import make_demo
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.cluster.faults.control import FaultRefusedError
 from confman_tui.core.errors import EXIT_UNJUDGED
+from confman_tui.faults.control import FaultRefusedError
 from confman_tui.load.locust_setup import prepare
 from confman_tui.results.contents import results_only
-from confman_tui.session import runs
 from confman_tui.session.events import (
     ConfirmationNeeded,
     DeferredRunDropped,
@@ -29,6 +28,7 @@ from confman_tui.session.events import (
     WatchModeChanged,
 )
 from confman_tui.session.exit_reasons import ExitReasons
+from confman_tui.session.running import runs
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import resolve, volume
 from confman_tui.settings.command_line import parse
@@ -279,8 +279,8 @@ def test_leaving_at_once_does_not_wait_for_a_search_of_processes(home, server, m
         go_on.wait(DEADLINE_S)
         return "pid 1"
 
-    monkeypatch.setattr("confman_tui.cluster.faults.users_nodes.UsersNodes.describe", search)
-    monkeypatch.setattr("confman_tui.cluster.faults.injector.FaultInjector._check", lambda self, kind, node: None)
+    monkeypatch.setattr("confman_tui.faults.users_nodes.UsersNodes.describe", search)
+    monkeypatch.setattr("confman_tui.faults.injector.FaultInjector._check", lambda self, kind, node: None)
     session.start(events.put)
     try:
         until(events, phase(Phase.IDLE))
@@ -302,7 +302,7 @@ def test_a_defect_of_a_command_is_a_notice(home, server, monkeypatch):
     def broken(*_, **__):
         raise ZeroDivisionError("a defect")
 
-    monkeypatch.setattr("confman_tui.session.incidents.IncidentTracker.revive", broken)
+    monkeypatch.setattr("confman_tui.session.monitors.incidents.IncidentTracker.revive", broken)
     session, events = session_of(home, *of(server))
     session.start(events.put)
     until(events, phase(Phase.IDLE))

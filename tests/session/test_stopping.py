@@ -16,10 +16,10 @@ import pytest
 
 from confman_tui.cli import make_demo
 from confman_tui.core.errors import EXIT_LEFT
-from confman_tui.session import changes
-from confman_tui.session.drill import run_drill
 from confman_tui.session.events import DrillEnded, FaultCaused, Phase, PhaseChanged
-from confman_tui.session.series import run_series, run_sweep
+from confman_tui.session.running import changes
+from confman_tui.session.running.drill import run_drill
+from confman_tui.session.running.series import run_series, run_sweep
 from confman_tui.session.session import Session
 from tests.support.ready_cluster import ready_cluster
 from tests.support.session_events import RecordedEvents, settings_for

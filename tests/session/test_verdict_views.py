@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.reads.judgement import ReadsVerdict
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.core.errors import EXIT_CODES, EXIT_UNAVAILABLE, EXIT_UNWRITTEN, ExitReason
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.headline import headline
@@ -16,7 +16,7 @@ from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResul
 from confman_tui.results.store.measured import judged, measured
 from confman_tui.session.events import ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons
-from confman_tui.session.run_recorder import INTERRUPTED
+from confman_tui.session.saving.run_recorder import INTERRUPTED
 from tests.support import result_samples
 from tests.support.kept_runs import kept
 from tests.support.verdict_views import said_by_all

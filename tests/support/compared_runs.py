@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 from zlib import crc32
 
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.files.summary import save_result
 from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult

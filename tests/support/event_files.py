@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from pathlib import Path
 
-from confman_tui.session.event_file import EventsWriter
+from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import Event
 
 

@@ -7,7 +7,7 @@ from itertools import count
 from math import inf
 from typing import Any
 
-from confman_tui.cluster.reads.linearizability import Apply, Interval
+from confman_tui.history.linearizability import Apply, Interval
 
 Ending = tuple[Any, frozenset[int]]
 """The object's state, and the operations of unknown outcome that have not taken effect, by their numbers."""

@@ -7,9 +7,9 @@ import asyncio
 import sys
 from pathlib import Path
 
-from confman_tui.cluster.client import ConfmanClient
-from confman_tui.cluster.lease import Lease
+from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.errors import ConfmanTuiError
+from confman_tui.workloads.data.lease import Lease
 from tests.support.keys import ADMIN
 from tests.support.watched_cluster import watched_client
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from confman_tui.cluster.write_outcome import WriteOutcome
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.load.second import NodeCounts, SecondCounts

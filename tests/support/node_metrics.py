@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from confman_tui.cluster.metrics.exposition import parse
-from confman_tui.cluster.metrics.totals import Histogram, NodeTotals
+from confman_tui.clients.metrics.exposition import parse
+from confman_tui.clients.metrics.totals import Histogram, NodeTotals
 from confman_tui.systems import CONFMAN
 
 FOLDER = Path(__file__).parent.parent / "data" / "metrics"

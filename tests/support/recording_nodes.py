@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.cluster.faults.control import FaultRefusedError
+from confman_tui.faults.control import FaultRefusedError
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
 A, B, C = NODES

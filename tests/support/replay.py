@@ -9,12 +9,12 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
-from confman_tui.cluster.addresses import normalise
+from confman_tui.clients.addresses import normalise
+from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.election_meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import Fact, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.cluster.writes.gaps import WriteStream
 
 DATA = Path(__file__).parent.parent / "data"
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")

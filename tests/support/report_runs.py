@@ -11,7 +11,7 @@ from typing import Any
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.cluster.watch_mode import WatchPace, WatchUse
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.generator_use import GeneratorUse, Used
 from confman_tui.load.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.load.run_model import Cause, NodeOutcome, SecondSample

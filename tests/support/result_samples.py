@@ -7,11 +7,11 @@ from dataclasses import replace
 from functools import reduce
 from typing import Any
 
+from confman_tui.clients.metrics.activity import Durations, NodeActivity
 from confman_tui.cluster.elections import Election, Fault, FaultKind
-from confman_tui.cluster.metrics.activity import Durations, NodeActivity
-from confman_tui.cluster.node_return import NodeReturn
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.faults.node_return import NodeReturn
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause, NodeOutcome, Opening, RunOutcome, SecondSample
 from confman_tui.results.account import outages_by_elections
 from confman_tui.results.model import ScenarioResult, Series, SeriesKind, SeriesPoint

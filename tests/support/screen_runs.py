@@ -19,7 +19,7 @@ from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.store.manifest import Cluster, Figures, Machine, Manifest, Watch, write_manifest
 from confman_tui.results.store.measured import figures_of
 from confman_tui.results.store.run_folder import RunFolder, id_for
-from confman_tui.session.event_file import EventsWriter
+from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import Event
 from tests.support import result_samples, screen_story
 

@@ -8,9 +8,9 @@ from dataclasses import replace
 from hdrh.histogram import HdrHistogram
 
 from confman_tui.cluster.elections import Election, Fault, FaultKind, WriteWindow
-from confman_tui.cluster.node_return import NodeReturn
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState, NodeView
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.faults.node_return import NodeReturn
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome, SecondSample
 from confman_tui.load.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.model import ScenarioResult

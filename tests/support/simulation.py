@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.election_meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
-from confman_tui.cluster.faults.control import FaultRefusedError
-from confman_tui.cluster.node_return import NodeReturn
-from confman_tui.cluster.reads.register import ReadOutcome, RegisterRead, RegisterWrite
-from confman_tui.cluster.return_meter import ReturnMeter
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.cluster.write_outcome import WriteOutcome
-from confman_tui.cluster.write_verdict import Verification
-from confman_tui.cluster.writes.gaps import WriteStream
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.return_meter import ReturnMeter
+from confman_tui.history.register import ReadOutcome, RegisterRead, RegisterWrite
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import DrillRound
 from confman_tui.settings.fault_kinds import UNDONE_BY, WORSE_LINKS
 

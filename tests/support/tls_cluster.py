@@ -12,7 +12,7 @@ from pathlib import Path
 
 import trustme
 
-from confman_tui.cluster.tls import TlsOptions, make_context
+from confman_tui.clients.tls import TlsOptions, make_context
 from confman_tui.core.child_process.start import start
 from confman_tui.demo.node_contract import NodeOptions
 from confman_tui.demo.supervisor import COMPACT_AFTER

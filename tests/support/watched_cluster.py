@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from types import TracebackType
 
-from confman_tui.cluster.client import ConfmanClient
+from confman_tui.clients.client import ConfmanClient
 from confman_tui.cluster.polling import Poller
 from confman_tui.cluster.states import Fact, NodeState, Poll
 from confman_tui.cluster.view import ViewMachine

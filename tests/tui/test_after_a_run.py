@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.elections import Fault, FaultKind
-from confman_tui.cluster.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.core.errors import EXIT_LOST
+from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.results.account import outages_by_elections
 from confman_tui.session.events import (
     DrillEnded,

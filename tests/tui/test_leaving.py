@@ -5,9 +5,9 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.faults.control import FaultRefusedError
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_LOST, EXIT_NO_CLUSTER, EXIT_OK, EXIT_WORKERS
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import (
     Level,
     NoticeGiven,

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.metrics.activity import Durations, NodeActivity, NodeScrape
+from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
 from confman_tui.session.events import ClusterChanged, MetricsScraped
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.heartbeats import HeartbeatPlot

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 from confman_tui.cluster.elections import FaultKind, WriteWindow
 from confman_tui.cluster.states import NodeState
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import EXIT_LOST, EXIT_NO_CLUSTER, EXIT_OK, EXIT_UNJUDGED
+from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import (
     ClusterChanged,
     DrillEnded,

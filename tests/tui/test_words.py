@@ -8,7 +8,7 @@ from textual.geometry import Region
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import STATE_WORDS, Fact, FactKind, NodeState
 from confman_tui.cluster.watch_mode import WatchPace
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import (
     ClusterChanged,
     FactObserved,

@@ -1,1 +1,1 @@
-"""The nodes' own metrics (``/metrics``): parsed, compared and kept. Pure."""
+"""The history of the nodes' metrics, and the Prometheus endpoint of a watch."""

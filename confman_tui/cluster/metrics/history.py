@@ -10,7 +10,7 @@ from itertools import takewhile
 from math import inf
 from typing import Final
 
-from confman_tui.cluster.metrics.activity import Durations, NodeActivity, NodeScrape, sum_of
+from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape, sum_of
 
 KEPT: Final = 1200
 """Spans kept per node: 20 minutes while the watch is alert, an hour and a half while it is calm."""

@@ -8,8 +8,8 @@ import socket
 import sys
 
 from confman_tui import __version__
-from confman_tui.cluster.addresses import parse_nodes
-from confman_tui.cluster.tls import TlsOptions
+from confman_tui.clients.addresses import parse_nodes
+from confman_tui.clients.tls import TlsOptions
 from confman_tui.core import errors, signals
 from confman_tui.load.locust_logs import LogCapture
 from confman_tui.load.locust_setup import prepare

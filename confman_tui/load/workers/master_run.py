@@ -13,8 +13,8 @@ from typing import Any
 import gevent
 from gevent.event import Event
 
-from confman_tui.cluster.write_outcome import WriteObserver
 from confman_tui.core.clock import now
+from confman_tui.history.write_outcome import WriteObserver
 from confman_tui.load.entries import take_token
 from confman_tui.load.locust_csv import CsvFiles
 from confman_tui.load.run import (

@@ -22,8 +22,8 @@ import msgspec
 from msgspec import Meta
 
 from confman_tui import __version__
-from confman_tui.cluster.tls import MACHINE_CAS
-from confman_tui.cluster.write_outcome import WriteObserver, WriteOutcome
+from confman_tui.clients.tls import MACHINE_CAS
+from confman_tui.history.write_outcome import WriteObserver, WriteOutcome
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.second import LONGEST_TEXT, Moment, Number, SecondCounts, Span, Text, Users
 from confman_tui.load.targets import Targets

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from confman_tui.cluster.tls import MACHINE_CAS, TlsOptions
+from confman_tui.clients.tls import MACHINE_CAS, TlsOptions
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_NO_CLUSTER, EXIT_WORKERS, ConfmanTuiError
 from confman_tui.systems.interface import Account
 

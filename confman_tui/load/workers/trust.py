@@ -11,7 +11,7 @@ import gevent
 from gevent import socket
 from gevent.ssl import SSLContext
 
-from confman_tui.cluster.tls import TlsOptions, make_context, needs_tls, tls_failure
+from confman_tui.clients.tls import TlsOptions, make_context, needs_tls, tls_failure
 
 _ASK_S = 2.0
 """How long a node may take to show its certificate; one that takes longer is left to the load."""

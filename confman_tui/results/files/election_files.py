@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.cluster.elections import Election
-from confman_tui.cluster.write_verdict import Breach, Verification
+from confman_tui.history.write_verdict import Breach, Verification
 from confman_tui.results.files.formats import to_json, write_rows
 from confman_tui.results.files.output_folder import path_of, remove
 from confman_tui.results.formatting import from_iso, iso

@@ -1,6 +1,7 @@
-"""Reads a run's events back from the file that `confman_tui.session.event_file` wrote, as far as it is undamaged.
+"""Reads a run's events back from the file that `confman_tui.session.event_log.event_file` wrote, as far as it is
+undamaged.
 
-Whoever reads them says which kinds of events they want; `confman_tui.session.event_codec` knows all.
+Whoever reads them says which kinds of events they want; `confman_tui.session.event_log.event_codec` knows all.
 """
 
 from __future__ import annotations

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any
 
-from confman_tui.cluster.metrics.activity import Durations, NodeActivity
+from confman_tui.clients.metrics.activity import Durations, NodeActivity
 from confman_tui.results.files.formats import to_json
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import NodeMetrics

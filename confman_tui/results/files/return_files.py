@@ -7,7 +7,7 @@ from dataclasses import fields
 from pathlib import Path
 from typing import Any
 
-from confman_tui.cluster.node_return import NodeReturn
+from confman_tui.faults.node_return import NodeReturn
 from confman_tui.results.files.formats import to_json, write_rows
 from confman_tui.results.files.output_folder import path_of, remove
 from confman_tui.results.formatting import from_iso, iso

@@ -9,8 +9,8 @@ import os
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
+from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
-from confman_tui.cluster.metrics.activity import NodeActivity
 from confman_tui.cluster.states import ClusterView
 from confman_tui.load.generator_use import gauges_of
 from confman_tui.load.run_model import Cause, SecondSample

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.cluster.elections import Election
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.account import Happening, Kind, account_of, fault_words, happenings, outage_cause
 from confman_tui.results.formatting import clock_time, milliseconds, one_line, per_cent, rate, seconds, sensible
 from confman_tui.results.headline import TONES, headline, opening

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 
 from junitparser import Error, Failure, JUnitXml, Skipped, TestCase, TestSuite
 
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import (
     EXIT_INTERRUPTED,
     EXIT_LOST,
@@ -16,6 +15,7 @@ from confman_tui.core.errors import (
     EXIT_UNAVAILABLE,
     EXIT_UNJUDGED,
 )
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.reports.model import RunData

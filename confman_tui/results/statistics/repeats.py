@@ -8,8 +8,8 @@ from dataclasses import replace
 from itertools import chain
 from typing import get_args
 
-from confman_tui.cluster.reads.judgement import ReadsVerdict
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.model import Measure, Repetition, ScenarioResult, Spread
 from confman_tui.results.statistics.noise import spread
 from confman_tui.results.thresholds.evaluation import worst

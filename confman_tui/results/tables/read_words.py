@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.cluster.node_names import short_names
-from confman_tui.cluster.reads.judgement import Promise, ReadsVerdict, StaleRead
+from confman_tui.checks.reads.judgement import Promise, ReadsVerdict, StaleRead
+from confman_tui.clients.node_names import short_names
 from confman_tui.results.model import ScenarioResult
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.cluster.reads.availability import NodeAvailability
+from confman_tui.checks.reads.availability import NodeAvailability
 from confman_tui.results.formatting import short_node
 from confman_tui.results.model import ScenarioResult
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.percentiles import is_greatest, nearest_ranks
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.failure_rows import failure_rows
 from confman_tui.load.generator_use import GeneratorUse
 from confman_tui.load.run_model import Cause

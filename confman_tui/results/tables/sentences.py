@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import CAUSE_WORDS, Cause, NodeOutcome
 from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, seconds, sensible, short_node

@@ -11,10 +11,10 @@ from functools import lru_cache
 from operator import mul
 from typing import Protocol
 
+from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.cluster.reads.judgement import ReadsVerdict
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.percentiles import nearest_ranks, percentile
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.histogram import slots_of
 from confman_tui.results.election_causes import cause_counts
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState

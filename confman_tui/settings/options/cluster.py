@@ -24,7 +24,7 @@ class ClusterOptions:
     """Fields of `confman_tui.settings.options.Settings`."""
 
     host: str = _option("--host URL", NEEDS_CLUSTER, "entry of the cluster", values.urls, "http://127.0.0.1:6100")
-    """The entry as it was written; `confman_tui.cluster.addresses` makes addresses of it."""
+    """The entry as it was written; `confman_tui.clients.addresses` makes addresses of it."""
     nodes: str | None = _option(
         "--nodes URL,URL,URL",
         NEEDS_CLUSTER | {WORKER},

@@ -31,7 +31,7 @@ def file(value: str) -> Path:
 
 
 def urls(value: str) -> str:
-    """Addresses between commas, without blanks and quotes; `confman_tui.cluster.addresses` reads them."""
+    """Addresses between commas, without blanks and quotes; `confman_tui.clients.addresses` reads them."""
     return text(",".join(tidy(part) for part in tidy(value).split(",")))
 
 

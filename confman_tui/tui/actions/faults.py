@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.cluster.faults.control import FaultRefusedError
+from confman_tui.faults.control import FaultRefusedError
 from confman_tui.settings.fault_kinds import USUAL
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import fault_kinds, followers

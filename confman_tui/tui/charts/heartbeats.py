@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from confman_tui.cluster.metrics.activity import NodeActivity
+from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.results.graphs.model import Line, Point
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.graphs import TimePlot

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from confman_tui.cluster.writes.usual_gap import LEAST_WINDOW_S
+from confman_tui.cluster.downtime.usual_gap import LEAST_WINDOW_S
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.spec import Band, GraphSpec, Mark, band_cells, label_start
 from confman_tui.tui.history.history import History

@@ -11,8 +11,8 @@ from textual.binding import Binding, BindingType
 from textual.containers import Container
 from textual.widgets import Static
 
+from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.elections import Election
-from confman_tui.cluster.node_names import short_names
 from confman_tui.results.comparison.model import Verdict
 from confman_tui.results.comparison.table import comparison_table, opening
 from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph

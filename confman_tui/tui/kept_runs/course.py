@@ -8,7 +8,7 @@ from threading import Event as Stop
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.store.run_store import StoredRun
-from confman_tui.session.event_reader import EventsReader
+from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.events import Event, SampleRecorded, ScenarioEnded, ScenarioStarted
 from confman_tui.tui.history.history import History
 from confman_tui.tui.kept_runs.replaying import FILE

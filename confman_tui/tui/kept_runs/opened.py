@@ -16,7 +16,7 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
-from confman_tui.cluster.node_names import short_names
+from confman_tui.clients.node_names import short_names
 from confman_tui.results.store import listing
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import StoredRun

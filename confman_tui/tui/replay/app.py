@@ -10,8 +10,8 @@ from textual.binding import BindingType
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_OK
+from confman_tui.session.event_log.replay import RecordedEvents, ReplayClock, ReplaySession
 from confman_tui.session.events import Event, GeneratorLimitReached, LateWritesFound, NoticeGiven, VerificationEnded
-from confman_tui.session.replay import RecordedEvents, ReplayClock, ReplaySession
 from confman_tui.tui.app import ConfmanApp, Dispatched, bindings, dispatched
 from confman_tui.tui.base_app import Panes
 from confman_tui.tui.frame import Frame, ReplayMark

@@ -8,8 +8,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from confman_tui.cluster.elections import Election
+from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Event, FaultCaused
-from confman_tui.session.replay import RecordedEvents
 from confman_tui.tui import updates
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.election_card import text as election_text

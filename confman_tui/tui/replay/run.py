@@ -7,8 +7,8 @@ import sys
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK, UsageError
 from confman_tui.results.store.run_store import RunStore, StoredRun
-from confman_tui.session.recording import EVENTS
-from confman_tui.session.replay import RecordedEvents
+from confman_tui.session.event_log.recording import EVENTS
+from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.settings import Resolved, Settings, check_keys, themes
 from confman_tui.settings.setting import WATCH
 from confman_tui.tui.keys.table import binding_ids

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from textual.content import Content
 
-from confman_tui.cluster.metrics.activity import Durations
+from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 from confman_tui.tui.colours import Look
 from confman_tui.tui.text import Part, clean, fit, line

@@ -10,7 +10,7 @@ from textual.binding import Binding, BindingType
 from textual.geometry import Size
 from textual.message import Message
 
-from confman_tui.cluster.node_names import short_names
+from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.states import STATE_WORDS
 from confman_tui.results.account import outage_cause
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, clock_words

@@ -4,9 +4,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.cluster.metrics.activity import Durations, NodeActivity, NodeScrape
+from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
+from confman_tui.clients.metrics.totals import NodeTotals
 from confman_tui.cluster.metrics.history import MetricsHistory
-from confman_tui.cluster.metrics.totals import NodeTotals
 from tests.support.node_metrics import histogram, totals
 
 durations = st.lists(st.floats(0.01, 9000), max_size=20)

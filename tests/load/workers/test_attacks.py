@@ -13,8 +13,8 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.write_outcome import WriteOutcome
 from confman_tui.core.clock import now
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.load.workers.gate import ENDLESS

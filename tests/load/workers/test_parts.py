@@ -11,8 +11,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.cluster.write_outcome import WriteOutcome
 from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.run_model import Cause
 from confman_tui.load.second import NodeCounts, SecondCounts
 from confman_tui.load.targets import Targets

@@ -11,7 +11,7 @@ from math import inf
 import psutil
 import pytest
 
-from confman_tui.cluster.write_outcome import WriteOutcome
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine, EngineBusyError
 from confman_tui.load.histogram import decode
 from confman_tui.load.run_model import SecondSample

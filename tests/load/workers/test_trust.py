@@ -6,7 +6,7 @@ import threading
 
 import pytest
 
-from confman_tui.cluster.tls import TlsOptions
+from confman_tui.clients.tls import TlsOptions
 from confman_tui.core.errors import EXIT_NO_CLUSTER, UsageError
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError, WorkerPlan

@@ -7,8 +7,8 @@ import msgspec
 import pytest
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.errors import UsageError
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.histogram import LatencyCounts, encode
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import NotComparableError, Verdict

@@ -2,7 +2,7 @@
 
 import csv
 
-from confman_tui.cluster.write_verdict import Breach, BrokenKey, Verification
+from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.results.files.election_files import election_document, write_elections, write_lost, write_verdict
 from tests.support import result_samples
 

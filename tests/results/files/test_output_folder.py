@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.files.output_folder import (
     ResultsError,
     Staging,

@@ -4,11 +4,11 @@ import json
 from dataclasses import replace
 from pathlib import Path
 
+from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import ElectionCause
-from confman_tui.cluster.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.watch_mode import WatchPace, WatchUse
-from confman_tui.cluster.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.core.errors import ExitReason
+from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.generator_use import GAUGES, GeneratorUse, Used
 from confman_tui.load.run_model import Uncorrected
 from confman_tui.load.saturation import GeneratorBound

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.write_verdict import Breach, BrokenKey, UnreadNode, Verification
+from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.run_model import Cause
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document

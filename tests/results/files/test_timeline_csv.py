@@ -7,8 +7,8 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
+from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import WriteWindow
-from confman_tui.cluster.metrics.activity import Durations
 from confman_tui.load.run_model import Cause
 from confman_tui.results.files.timeline_csv import TimelineWriter, election_mark, fault_mark, rate_mark, window_mark
 from confman_tui.results.formatting import from_iso

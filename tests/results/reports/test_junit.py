@@ -5,8 +5,8 @@ from xml.etree import ElementTree
 
 import pytest
 
-from confman_tui.cluster.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ExitReason
+from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.results.model import DrillEnded, ThresholdResult, ThresholdState, Unit
 from confman_tui.results.reports.junit import junit
 from confman_tui.results.reports.model import RunData

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.cluster.reads.judgement import ReadsVerdict
-from confman_tui.cluster.write_verdict import Breach, BrokenKey, UnreadNode, Verification
+from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.core.errors import EXIT_NO_SUCCESS, UsageError
+from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.model import ThresholdState

@@ -4,10 +4,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import ElectionCause
-from confman_tui.cluster.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.watch_mode import WatchPace, WatchUse
-from confman_tui.cluster.write_verdict import Verification
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause
 from confman_tui.results.tables.peaks import peak_lines
 from confman_tui.results.tables.results_table import results_table

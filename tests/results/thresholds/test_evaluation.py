@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.cluster.elections import ElectionCause
-from confman_tui.cluster.reads.judgement import ReadsVerdict
 from confman_tui.cluster.watch_mode import WatchPace, WatchUse
-from confman_tui.cluster.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.core.percentiles import percentile
+from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.load.histogram import LatencyCounts, encode, slots_of
 from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.files.scenario_json import result_from, scenario_document
@@ -25,7 +25,7 @@ from confman_tui.results.thresholds.evaluation import final
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.words import count_words, failure_words, threshold_line, value_words
 from confman_tui.results.verdict import verdict_of
-from confman_tui.session.drill import with_load
+from confman_tui.session.running.drill import with_load
 from tests.support import result_samples
 
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)

@@ -8,8 +8,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.elections import WriteWindow
-from confman_tui.cluster.write_verdict import Verification
 from confman_tui.core.percentiles import percentile
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause
 from confman_tui.results.model import Outage, ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.grammar import parse

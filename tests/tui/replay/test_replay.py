@@ -5,9 +5,9 @@ import re
 import pytest
 from textual.binding import Binding
 
-from confman_tui.session.event_codec import EventCodec
+from confman_tui.session.event_log.event_codec import EventCodec
+from confman_tui.session.event_log.replay import REFUSED, RecordedEvents
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, WritesAcknowledged
-from confman_tui.session.replay import REFUSED, RecordedEvents
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.keys.table import ACTIONS
 from confman_tui.tui.replay import keyframes

@@ -1,0 +1,1 @@
+"""Checks that every acknowledged write is still on every node."""

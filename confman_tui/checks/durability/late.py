@@ -1,0 +1,122 @@
+"""Keeps refused writes and reads them once more: one that appears after its run was verified is also a phantom.
+
+A certainly refused write can't have happened, which verification checks at the end of its run. It may still arrive
+later, so it is read again before its data is removed, at the latest at the program's end.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection, Sequence
+from contextlib import aclosing
+from dataclasses import dataclass, field
+
+from confman_tui.checks.durability.ledger import WriteLedger
+from confman_tui.checks.durability.node_reader import NodeReader, Reader
+from confman_tui.checks.durability.rules import KeyState, broken_key
+from confman_tui.checks.durability.slices import CHUNK, Slice, slices_of
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.history.write_verdict import Breach, BrokenKey
+
+_REFUSED = WriteOutcome.REFUSED
+
+
+@dataclass(slots=True)
+class LateReading:
+    """The result of reading the refused writes once more."""
+
+    total: int = 0
+    """Number of writes to read."""
+    read: int = 0
+    """Number of writes that were read."""
+    found: dict[str, list[BrokenKey]] = field(default_factory=dict)
+    """The late phantoms of each run."""
+
+
+class LateWrites:
+    """The refused writes of all runs so far, in the ledger's form of 34 bytes each."""
+
+    def __init__(self) -> None:
+        self._ledger = WriteLedger()
+        self._known: set[str] = set()
+        """``namespace/key`` of phantoms that were already counted."""
+        self._payload_bytes = self._entries = 1
+        self.unread = 0
+        """Number of writes that were not read once more yet."""
+        self.last_ended = 0.0
+        """When the last of them ended, on the program's clock."""
+
+    def __len__(self) -> int:
+        return len(self._ledger)
+
+    async def take_in(
+        self, run: str, ledger: WriteLedger, payload_bytes: int, entries_before: int, phantoms: Collection[str]
+    ) -> None:
+        """Keep the refused writes of a run. Their values must all be different.
+
+        Args:
+            run: its name, unique among those whose results differ.
+            ledger: its writes.
+            payload_bytes: size of its values.
+            entries_before: entries of the cluster before it.
+            phantoms: ``namespace/key`` of those already known to exist.
+        """
+        self._known |= set(phantoms)
+        self._payload_bytes = max(self._payload_bytes, payload_bytes)
+        self._entries = max(self._entries, entries_before + len(ledger))
+        for namespace in ledger.namespaces:
+            for number, write in enumerate(ledger.writes_that_ended(namespace, _REFUSED)):
+                if number % CHUNK == 0:
+                    await asyncio.sleep(0)
+                # the field of the node holds the run, so that a phantom can be attributed to it
+                self._ledger.book(namespace, write.key, write.digest, write.started, write.ended, run, _REFUSED)
+                self.unread += 1
+                self.last_ended = max(self.last_ended, write.ended)
+
+    async def read(
+        self,
+        client: Reader,
+        nodes: Sequence[str],
+        configured: Sequence[str],
+        stop: asyncio.Event,
+        reading: LateReading,
+    ) -> None:
+        """Read all of them once more from every node that answers.
+
+        Args:
+            client: sends the reads.
+            nodes: base URLs of the nodes that answer.
+            configured: base URLs of all nodes.
+            stop: set to end early.
+            reading: gets the results as they are found.
+        """
+        reading.total = len(self._ledger)
+        reader = NodeReader(client, nodes, self._payload_bytes, stop)
+        others = self._entries // max(1, len(self._ledger.namespaces))
+        for namespace in self._ledger.namespaces:
+            async with aclosing(slices_of(self._ledger, namespace, None, others)) as works:
+                async for work in works:
+                    await self._read_slice(reader, work, configured, reading)
+        if reading.read == reading.total:
+            self.unread = 0
+
+    async def _read_slice(
+        self, reader: NodeReader, work: Slice, configured: Sequence[str], reading: LateReading
+    ) -> None:
+        wanted, found = tuple(work.demands), dict[str, BrokenKey]()
+        seen: dict[str, dict[str, KeyState]] = {node: {} for node in reader.nodes}
+        await asyncio.gather(*(reader.read(work, node, wanted, seen[node]) for node in seen))
+        for number, key in enumerate(wanted):
+            if number % CHUNK == 0:
+                await asyncio.sleep(0)
+            shown = {node: states[key] for node, states in seen.items() if key in states}
+            name = f"{work.namespace}/{key}"
+            if KeyState.PHANTOM in shown.values() and name not in self._known:
+                self._known.add(name)
+                found[key] = broken_key(work.namespace, key, Breach.LATE_PHANTOM, configured, shown)
+            reading.read += bool(shown) and all(node in shown for node in reader.nodes)
+        for number, write in enumerate(self._ledger.writes(work.namespace) if found else ()):
+            if number % CHUNK == 0:
+                await asyncio.sleep(0)
+            if (broken := found.pop(write.key, None)) is not None:
+                reading.found.setdefault(write.node, []).append(broken)

@@ -1,0 +1,1 @@
+"""Checks reads for staleness, linearizability and availability."""

@@ -1,0 +1,311 @@
+"""Judges reads of registers: which were stale and by how much, and whether an order of all operations explains them.
+Pure.
+
+Three questions are answered separately, since clusters give different guarantees:
+
+- *Linearizable*: is there one order of all operations, true to their times, that explains each read
+  (`linearizability`)? Checked for each register separately, which is equivalent to checking all together (Herlihy,
+  Wing: locality).
+- *Stale*: a read gave a value although a later write had been acknowledged before the read was sent. Its age is how
+  long the value had been overwritten when the read was sent. The overwriting happened between the later write's start
+  and its acknowledgement, so the age is uncertain by half of that time.
+- Promises to one client (Terry and others: Session Guarantees for Weakly Consistent Replicated Data, 1994): *read your
+  writes*, the writer reads nothing older than its last acknowledged write; *monotonic reads*, a client reads nothing
+  older than it has read.
+
+A write with an unknown outcome may take effect after later ones, so its value never counts as stale.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+from confman_tui.cluster.elections import Fault
+from confman_tui.history.linearizability import MOST_STEPS, linearizable
+from confman_tui.history.register import (
+    WRITER,
+    ReadOutcome,
+    RegisterRead,
+    RegisterWrite,
+    apply,
+    history_of,
+)
+from confman_tui.history.write_outcome import WriteOutcome
+
+LEAST_READS = 20
+"""Least answered reads of a register for a verdict."""
+MOST_LISTED = 1000
+
+
+class Promise(StrEnum):
+    """The guarantee that a read broke."""
+
+    FRESH = "fresh"
+    """It gave a value that had been overwritten."""
+    READ_YOUR_WRITES = "read your writes"
+    MONOTONIC = "monotonic reads"
+    WRITTEN = "written"
+    """It gave a value that was never written, or not written yet."""
+
+
+@dataclass(frozen=True, slots=True)
+class StaleRead:
+    """A read that broke a guarantee."""
+
+    key: str
+    client: str
+    node: str
+    at: float
+    """When it was sent."""
+    value: int
+    newest: int
+    """The newest value that had been acknowledged, or read by this client, by then."""
+    broke: tuple[Promise, ...]
+    """At least one."""
+    age_s: float | None = None
+    """For how long the value had been overwritten when it was asked for, ± ``uncertainty_s``; None where that is not
+    what it broke."""
+    uncertainty_s: float = 0.0
+    fault: Fault | None = None
+    """The fault, caused by this program, that was in force then or shortly before; None: there was none."""
+    ready: bool = True
+    """Whether the node was ready when it was last polled before."""
+
+
+@dataclass(frozen=True, slots=True)
+class ReadsVerdict:
+    """The verdict on a run's reads of registers."""
+
+    reads: int = 0
+    """Reads with a valid answer."""
+    refused: int = 0
+    """Reads without one: no answer, or the node said that it does not serve."""
+    writes: int = 0
+    """Acknowledged ones."""
+    registers: int = 0
+    linearizable: bool | None = None
+    """Whether an order of all operations explains every read; None: the search gave up, or there were too few reads."""
+    stale: int = 0
+    stale_by_node: dict[str, int] = field(default_factory=dict)
+    stale_unready: int = 0
+    """Stale reads from nodes that were not ready: a client that reads from ready nodes only does not get them."""
+    oldest_s: float | None = None
+    """The largest age of a stale read, ± ``oldest_uncertainty_s``."""
+    oldest_uncertainty_s: float = 0.0
+    read_your_writes_broken: int = 0
+    monotonic_broken: int = 0
+    wrong: int = 0
+    """Reads that gave a value that had not been written by then."""
+    broken: tuple[StaleRead, ...] = ()
+    """Each of them, in order of time (the first 1,000)."""
+    enough: bool = False
+    """Whether each register was read often enough and all operations were kept: only then, finding no stale read means
+    that there was none."""
+    note: str = ""
+    """Why there is no verdict, or only a partial one, in words."""
+
+    @property
+    def judged(self) -> bool:
+        """Whether there is a verdict."""
+        return self.linearizable is not None
+
+    @property
+    def unexplained(self) -> bool:
+        """Whether no order explains what was read."""
+        return self.linearizable is False or self.wrong > 0
+
+
+@dataclass(frozen=True, slots=True)
+class Circumstances:
+    """The circumstances in which a read was sent; see the fields of `StaleRead`."""
+
+    fault: Fault | None = None
+    ready: bool = True
+
+
+CircumstancesOf = Callable[[RegisterRead], Circumstances]
+
+
+def judge(
+    writes: Sequence[RegisterWrite],
+    reads: Sequence[RegisterRead],
+    circumstances: CircumstancesOf = lambda read: Circumstances(),
+    *,
+    least_reads: int = LEAST_READS,
+    most_steps: int = MOST_STEPS,
+) -> ReadsVerdict:
+    """Judge all registers of a run.
+
+    Args:
+        writes: of all registers; those of one in the order in which they were sent.
+        reads: of all registers, in any order.
+        circumstances: returns those of a read.
+        least_reads: least reads of a register for a verdict.
+        most_steps: the search gives up after this many steps, over all registers.
+    """
+    broken: list[StaleRead] = []
+    verdicts: list[bool | None] = []
+    few = 0
+    by_key: dict[str, tuple[list[RegisterWrite], list[RegisterRead]]] = defaultdict(lambda: ([], []))
+    for write in writes:
+        by_key[write.key][0].append(write)
+    for read in reads:
+        by_key[read.key][1].append(read)
+    for of_writes, of_reads in by_key.values():
+        register = Register()
+        for write in of_writes:
+            register.add(write)
+        answered = sorted((read for read in of_reads if read.outcome is not ReadOutcome.REFUSED), key=_sent)
+        broken += [one for read in answered if (one := register.broken_by(read, circumstances)) is not None]
+        if len(answered) < least_reads:
+            few += 1
+            verdicts.append(None)
+        else:
+            verdicts.append(linearizable(history_of(of_writes, answered), 0, apply, most_steps // len(by_key)))
+    return _verdict(writes, reads, sorted(broken, key=lambda one: one.at), verdicts, few, least_reads)
+
+
+def _sent(read: RegisterRead) -> float:
+    return read.start
+
+
+def _verdict(
+    writes: Sequence[RegisterWrite],
+    reads: Sequence[RegisterRead],
+    broken: Sequence[StaleRead],
+    verdicts: Sequence[bool | None],
+    few: int,
+    least_reads: int,
+) -> ReadsVerdict:
+    stale = [one for one in broken if Promise.FRESH in one.broke]
+    oldest = max(stale, key=lambda one: one.age_s or 0.0, default=None)
+    by_node: dict[str, int] = defaultdict(int)
+    for one in stale:
+        by_node[one.node] += 1
+    refused = sum(read.outcome is ReadOutcome.REFUSED for read in reads)
+    notes = []
+    if not verdicts:
+        notes.append("no register was read")
+    if few:
+        notes.append(f"{few} of {len(verdicts)} registers had fewer than {least_reads} reads: too few to judge")
+    if undecided := sum(verdict is None for verdict in verdicts) - few:
+        notes.append(f"the search for an order gave up on {undecided} of {len(verdicts)} registers")
+    return ReadsVerdict(
+        reads=len(reads) - refused,
+        refused=refused,
+        writes=sum(write.outcome is WriteOutcome.ACKNOWLEDGED for write in writes),
+        registers=len(verdicts),
+        linearizable=False if False in verdicts else None if None in verdicts or not verdicts else True,
+        stale=len(stale),
+        stale_by_node=dict(by_node),
+        stale_unready=sum(not one.ready for one in stale),
+        oldest_s=oldest.age_s if oldest is not None else None,
+        oldest_uncertainty_s=oldest.uncertainty_s if oldest is not None else 0.0,
+        read_your_writes_broken=_count(broken, Promise.READ_YOUR_WRITES),
+        monotonic_broken=_count(broken, Promise.MONOTONIC),
+        wrong=_count(broken, Promise.WRITTEN),
+        broken=tuple(broken[:MOST_LISTED]),
+        enough=bool(verdicts) and not few,
+        note="; ".join(notes),
+    )
+
+
+def _count(broken: Iterable[StaleRead], promise: Promise) -> int:
+    return sum(promise in one.broke for one in broken)
+
+
+class Register:
+    """The state of one register: its writes so far, and what its readers have read."""
+
+    def __init__(self, *, live: bool = False) -> None:
+        """``live``: the run goes on. What is larger than all values so far is that of a write that has not ended."""
+        self._live = live
+        self._largest = 0
+        self._by_value: dict[int, RegisterWrite] = {}
+        self._kept: list[RegisterWrite] = []
+        # One writer, one write after another: values and ends ascend together.
+        self._ends: list[float] = []
+        self._values: list[int] = []
+        self._seen: dict[str, int] = {}
+        """The largest value that each client has read."""
+
+    def add(self, write: RegisterWrite) -> None:
+        """A write has ended; they come in their order."""
+        self._by_value[write.value] = write
+        self._largest = write.value
+        if write.outcome is WriteOutcome.ACKNOWLEDGED:
+            self._kept.append(write)
+            self._ends.append(write.end)
+            self._values.append(write.value)
+
+    def broken_by(self, read: RegisterRead, circumstances: CircumstancesOf) -> StaleRead | None:
+        """The guarantee that a read broke, or None. Reads of one client must come in order, each after the writes that
+        ended before it began."""
+        if not self._may_be(read):
+            return self._stale(read, 0, (Promise.WRITTEN,), circumstances(read), None)
+        broke = []
+        overwriting = self._overwritten_by(read.value, read.start)
+        if overwriting is not None:
+            broke.append(Promise.FRESH)
+            if read.client == WRITER:
+                broke.append(Promise.READ_YOUR_WRITES)
+        before = self._seen.get(read.client, 0)
+        if read.value < before and self._is_settled(read.value):
+            broke.append(Promise.MONOTONIC)
+        self._seen[read.client] = max(before, read.value)
+        return self._stale(read, before, tuple(broke), circumstances(read), overwriting) if broke else None
+
+    def _overwritten_by(self, value: int, before: float) -> RegisterWrite | None:
+        """The write that certainly replaced this value, acknowledged before this moment."""
+        if not self._is_settled(value):
+            return None
+        place = bisect_right(self._values, value)
+        return self._kept[place] if place < len(self._kept) and self._ends[place] < before else None
+
+    def _is_settled(self, value: int) -> bool:
+        """Whether the value can't reappear after later ones: its write's outcome is known, or it was never written."""
+        write = self._by_value.get(value)
+        return write is None or write.outcome is WriteOutcome.ACKNOWLEDGED
+
+    def _may_be(self, read: RegisterRead) -> bool:
+        """Whether its value can have been written before the read ended."""
+        if read.outcome is ReadOutcome.WRONG:
+            return False
+        if read.value == 0:
+            return True
+        write = self._by_value.get(read.value)
+        if write is None:
+            return self._live and read.value > self._largest
+        return write.outcome is not WriteOutcome.REFUSED and write.start <= read.end
+
+    def _stale(
+        self,
+        read: RegisterRead,
+        seen: int,
+        broke: tuple[Promise, ...],
+        circumstances: Circumstances,
+        overwriting: RegisterWrite | None,
+    ) -> StaleRead:
+        place = bisect_left(self._ends, read.start)
+        newest = self._values[place - 1] if place else 0
+        age_s, uncertainty_s = None, 0.0
+        if overwriting is not None:
+            half = (overwriting.end - overwriting.start) / 2
+            age_s, uncertainty_s = read.start - overwriting.end + half, half
+        return StaleRead(
+            read.key,
+            read.client,
+            read.node,
+            read.start,
+            read.value,
+            max(seen, newest),
+            broke,
+            age_s,
+            uncertainty_s,
+            circumstances.fault,
+            circumstances.ready,
+        )

@@ -1,0 +1,412 @@
+"""Requests to the nodes of a cluster: namespaces and entries.
+
+`confman_tui.systems` says what they are, `confman_tui.clients.exchange` sends them and bounds their answers and
+redirects.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
+from contextlib import aclosing, asynccontextmanager, contextmanager, suppress
+from typing import Final, TypeVar
+
+import httpx
+
+from confman_tui.clients import bounds
+from confman_tui.clients.answers import Answer, error_of, not_confman
+from confman_tui.clients.api import (
+    Entry,
+    KeyReadOnlyError,
+    Namespace,
+    NoLeaderError,
+    NotConfmanError,
+    OversizedError,
+    RejectedError,
+    UnreachableError,
+    WriteAttempt,
+)
+from confman_tui.clients.exchange import Exchange, Opened
+from confman_tui.clients.http_failures import GATEWAY, classify, plain
+from confman_tui.clients.metrics.exposition import ExpositionError, gauge
+from confman_tui.clients.node_names import short_names
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.core.errors import ClusterError
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, namespaces_of, owner_namespace
+from confman_tui.settings.values import MAX_PAYLOAD
+from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
+from confman_tui.systems.interface import (
+    BATCH_BYTES,
+    BATCH_ENTRIES,
+    Access,
+    Account,
+    Listing,
+    Meaning,
+    Request,
+    Status,
+    StatusError,
+    System,
+)
+
+_CLAIMS: Final = tuple(map(owner_namespace, TIERS))
+_OUTCOMES: Final = {
+    PollKind.REFUSED: WriteOutcome.REFUSED,
+    PollKind.UNTRUSTED: WriteOutcome.REFUSED,  # TLS fails before any request is sent
+    PollKind.NOT_SENT: WriteOutcome.NOT_SENT,
+}
+"""Of writes without an answer; the outcome of others is unknown."""
+_T = TypeVar("_T")
+
+
+class ConfmanClient:
+    """A client of Confman or of another system. Every method takes the base URL of the node to ask; all raise
+    subclasses of `ClusterError`.
+
+    It belongs to the event loop that first uses it.
+    """
+
+    def __init__(
+        self,
+        api_key: str,
+        *,
+        timeout_s: float = 5.0,
+        connect_s: float = 1.0,
+        concurrency: int = 16,
+        nodes: Sequence[str] = (),
+        tls: ssl.SSLContext | None = None,
+        light: bool = False,
+        access: Access = CONFMANS_ACCESS,
+    ) -> None:
+        """
+        Args:
+            api_key: the API key or a token; never part of an error or a repr.
+            timeout_s: longest time for an answer, in seconds; a large one may take longer (`bounds.time_for`).
+            connect_s: longest time for a connection, in seconds.
+            concurrency: most requests at one time, over all nodes; further ones wait for their turn.
+            nodes: the nodes that a redirect may lead to (see `nodes`).
+            tls: which certificates are accepted; None: none.
+            light: whether it takes less CPU time, and only small answers (see `LightTransport`).
+            access: what the nodes are, and who asks them.
+        """
+        self.concurrency = concurrency
+        self.system = SYSTEMS[access.system]
+        self._consistency = access.consistency
+        self._exchange = Exchange(
+            self.system,
+            api_key,
+            access.account,
+            nodes,
+            timeout_s=timeout_s,
+            connect_s=connect_s,
+            concurrency=concurrency,
+            tls=tls,
+            light=light,
+        )
+        self.headers_instead_of = self._exchange.headers_instead_of
+        self._short = short_names(nodes)
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """The configured nodes. Redirects to others are not followed, because they would get the API key."""
+        return self._exchange.nodes
+
+    @nodes.setter
+    def nodes(self, nodes: Sequence[str]) -> None:
+        self._exchange.nodes = tuple(nodes)
+        self._short = short_names(nodes)
+
+    @property
+    def account(self) -> Account | None:
+        """With the latest token, so that a login need not be part of what is measured."""
+        return self._exchange.account
+
+    def know_others(self, others: Mapping[str, str]) -> None:
+        """From now on follow redirects to these names of nodes, too (`NodeNames.others`, which may go on growing)."""
+        self._exchange.others = others
+
+    async def aclose(self) -> None:
+        """Close all connections."""
+        await self._exchange.aclose()
+
+    async def __aenter__(self) -> ConfmanClient:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()
+
+    def __repr__(self) -> str:
+        return f"<ConfmanClient for {', '.join(self.nodes) or 'any node'}>"
+
+    # Namespaces
+
+    async def list_namespaces(self, node: str) -> list[Namespace]:
+        """All namespaces of the cluster; those of this program that have entries, where the system has none."""
+        ours = (*(name for tier in TIERS.values() for name in namespaces_of(tier)), *_CLAIMS, *SHARED_NAMESPACES)
+        return await self._kept(node, self.system.namespaces(ours))
+
+    async def put_namespace(
+        self, node: str, namespace: str, description: str | None = None, owner: str | None = None
+    ) -> None:
+        """Create or change a namespace; does nothing where the system has none."""
+        request = self.system.create(namespace, description, owner)
+        if request is not None:
+            await self._ask_for_namespace(node, request)
+
+    async def delete_namespace(self, node: str, namespace: str) -> bool:
+        """Delete a namespace with its entries; False when the system says that there was none."""
+        answer = await self._ask_for_namespace(node, self.system.delete(namespace))
+        return answer.outcome.meaning is not Meaning.MISSING
+
+    async def _ask_for_namespace(self, node: str, request: Request) -> Answer:
+        try:
+            return await self._ask(node, request, missing_ok=True)
+        except KeyReadOnlyError as error:
+            if not self.system.facts.has_namespaces:
+                raise
+            said = str(error).partition(": ")[0]
+            text = f"{said}: this key may not create or delete namespaces, which takes an admin's"
+            raise KeyReadOnlyError(text) from None
+
+    # Entries
+
+    async def list_entries(self, node: str, namespace: str, *, first: int | None = None) -> list[Entry]:
+        """All entries of a small namespace, with their values; none when it does not exist.
+
+        Args:
+            node: to ask.
+            namespace: whose entries.
+            first: most entries to read; the rest of the list is not read.
+        """
+        return await self._kept(node, self.system.entries(namespace), first)
+
+    async def each_entry(self, node: str, namespace: str, *, values: bool = True) -> AsyncGenerator[Entry, None]:
+        """All entries of a namespace as they come, without keeping them: for namespaces of any size.
+
+        It counts as one of the ``concurrency`` requests until it is exhausted or closed.
+
+        Args:
+            node: to ask.
+            namespace: whose entries.
+            values: whether their values are needed.
+        """
+        async with aclosing(self._each(node, self.system.entries(namespace, values=values), bounds.LIST_BYTES)) as all_:
+            async for entry in all_:
+                yield entry
+
+    async def get_entry(self, node: str, namespace: str, key: str, value_bytes: int = MAX_PAYLOAD) -> Entry | None:
+        """One entry, or None when there is none.
+
+        Args:
+            node: to ask.
+            namespace: of the entry.
+            key: of the entry.
+            value_bytes: the most that its value may have.
+        """
+        read = self.system.read(namespace, key, consistency=self._consistency)
+        answer = await self._ask(node, read.request, missing_ok=True, limit=bounds.entry_bytes(value_bytes))
+        if answer.outcome.meaning is Meaning.MISSING:
+            return None
+        try:
+            value = read.value(answer.body)
+        except ValueError:
+            raise not_confman(answer, self.system) from None
+        return None if value is None else Entry(namespace, key, value)
+
+    async def put_entry(self, node: str, namespace: str, key: str, value: str) -> None:
+        """Write an entry. If it raises one of `RETRYABLE`, the write may still have happened."""
+        await self._ask(node, self._put(namespace, key, value)[0])
+
+    async def put_entries(self, node: str, entries: Sequence[Entry]) -> None:
+        """Write up to `batch_size` entries, without waiting for a turn. Raises as `put_entry` does."""
+        first, *others = entries
+        together = self.system.batch(entries) if others else None
+        await self._ask(node, together or self._put(first.namespace, first.key, first.value)[0], bulk=True)
+
+    def batch_size(self, value_bytes: int) -> int:
+        """How many entries with values of this size one request takes."""
+        return max(1, min(BATCH_ENTRIES, BATCH_BYTES // value_bytes)) if self.system.batch(()) else 1
+
+    def _put(self, namespace: str, key: str, value: str) -> tuple[Request, Callable[[bytes], bool]]:
+        """The request that writes an entry, and whether an answer confirms it."""
+        writer = self.system.writer(namespace, key)
+        path, body, proof = writer("", self.system.encoded(value.encode()))
+        return Request(writer.method, path, body, writer.headers), lambda answer: writer.is_done(answer, proof)
+
+    async def delete_entry(self, node: str, namespace: str, key: str) -> bool:
+        """Delete an entry; False when the system says that there was none."""
+        answer = await self._ask(node, self.system.delete(namespace, key), missing_ok=True)
+        return answer.outcome.meaning is not Meaning.MISSING
+
+    async def count_entries(self, node: str, beginning: str = "") -> int:
+        """The number of entries on the cluster, including those of other programs, but without this program's leases.
+        The answer is counted as it comes and never kept.
+
+        Args:
+            node: to ask.
+            beginning: count only those in namespaces whose name begins so.
+        """
+        count = 0
+        async with aclosing(self._each(node, self.system.count(beginning, _CLAIMS), bounds.LIST_BYTES)) as numbers:
+            async for number in numbers:
+                count += number
+        return count
+
+    async def status(self, node: str) -> Status:
+        """What a node says of itself.
+
+        Raises:
+            NotConfmanError: something else answers; the text can stand behind what was asked.
+            RejectedError: it is this system, but wants a user first, or has impossible values.
+        """
+        try:
+            answer = await self._exchange.send(node, self.system.status_request, bounds.HEALTH_BYTES)
+            return self.system.status(answer.status, answer.body)
+        except StatusError as error:
+            if error.foreign and answer.status in GATEWAY:
+                raise UnreachableError(f"{self._short.get(node, node)} {error}", PollKind.RESET) from None
+            raise (NotConfmanError if error.foreign else RejectedError)(str(error)) from None
+        except (httpx.HTTPError, TimeoutError) as error:
+            kind, detail = classify(error)
+            if kind is PollKind.NOT_CONFMAN:
+                raise NotConfmanError(detail) from None
+            raise UnreachableError(f"{self._short.get(node, node)} can't be reached: {detail}", kind) from None
+
+    async def space_left(self, node: str) -> int | None:
+        """Bytes that a node can still store; None: it has no such limit, or does not tell."""
+        metrics = self.system.metrics
+        if metrics.space is not None:
+            with suppress(ClusterError, ExpositionError):
+                answer = await self._ask(node, Request("GET", metrics.path), limit=bounds.METRICS_BYTES)
+                quota, used = (gauge(answer.body, series) for series in metrics.space)
+                return max(0, quota - used) if quota else None
+        return None
+
+    async def check_leads(self, node: str) -> None:
+        """Raise NoLeaderError unless a node says that it leads and serves.
+
+        A leader that was restarted answers reads at once, from the part of its log that it has applied. Only when it
+        says that it leads (again), a read from it shows everything.
+        """
+        status = await self.status(node)
+        if not (status.leads and status.ready):
+            raise NoLeaderError(f"{self._short.get(node, node)} does not lead")
+
+    # One write whose outcome is what matters
+
+    async def attempt_put(
+        self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2.0
+    ) -> WriteAttempt:
+        """Write once and return the outcome; never raises except when cancelled.
+
+        Args:
+            timeout_s: deadline for the whole attempt, its redirect included, in seconds.
+        """
+        request, is_done = self._put(namespace, key, value)
+        try:
+            async with asyncio.timeout(timeout_s):
+                answer = await self._exchange.send(node, request, bounds.entry_bytes(len(request.body or b"")))
+        except (httpx.HTTPError, TimeoutError) as error:
+            kind, detail = classify(error)
+            return WriteAttempt(_OUTCOMES.get(kind, WriteOutcome.UNKNOWN), detail, node, None)
+        except Exception as error:
+            return WriteAttempt(WriteOutcome.UNKNOWN, plain(str(error)) or type(error).__name__, node, None)
+        if answer.status == 200:
+            done = is_done(answer.body)
+            outcome, detail = (WriteOutcome.ACKNOWLEDGED, "") if done else (WriteOutcome.UNKNOWN, "another answer")
+            return WriteAttempt(outcome, detail, answer.node, 200, answer.redirected)
+        outcome = WriteOutcome.REFUSED if answer.outcome.not_done else WriteOutcome.UNKNOWN
+        detail = f"{answer.status} {answer.outcome.text}".strip()
+        return WriteAttempt(outcome, detail, answer.node, answer.status, answer.redirected)
+
+    # How a request goes
+
+    async def _ask(
+        self, node: str, request: Request, *, missing_ok: bool = False, limit: int | None = None, bulk: bool = False
+    ) -> Answer:
+        if limit is None:
+            limit = bounds.entry_bytes(len(request.body or b""))
+        try:
+            answer = await self._exchange.send(node, request, limit, bulk=bulk)
+        except (httpx.HTTPError, TimeoutError) as error:
+            raise self._unreachable(node, error) from None
+        if answer.outcome.meaning is Meaning.DONE or (missing_ok and answer.outcome.meaning is Meaning.MISSING):
+            return answer
+        raise self._error_of(answer)
+
+    @asynccontextmanager
+    async def _stream(
+        self, node: str, request: Request, limit: int
+    ) -> AsyncGenerator[tuple[Opened, AsyncGenerator[bytes, None] | None], None]:
+        """A 200 answer whose body is read as it comes; None if there is no such thing. Until then it counts as one of
+        the ``concurrency`` requests."""
+        try:
+            async with self._exchange.stream(node, request, limit) as (opened, blocks):
+                if opened.response.status_code != 200:
+                    answer = await self._exchange.read_problem(opened)
+                    if answer.outcome.meaning is not Meaning.MISSING:
+                        raise self._error_of(answer)
+                    yield opened, None
+                else:
+                    yield opened, blocks
+        except (httpx.HTTPError, TimeoutError) as error:
+            raise self._unreachable(node, error) from None
+
+    async def _each(self, node: str, listing: Listing[_T], limit: int) -> AsyncGenerator[_T, None]:
+        """The items of a list as they come."""
+        first, any_item = b"", False
+        while listing.request is not None:
+            async with self._stream(node, listing.request, limit) as (opened, blocks):
+                if blocks is None:
+                    return
+                try:
+                    with _naming_in_errors(opened.node, self.system):
+                        async for block in blocks:
+                            first = first or block[:1024]
+                            for item in listing.feed(block):
+                                any_item = True
+                                yield item
+                        for item in listing.end():
+                            yield item
+                except OversizedError:
+                    raise
+                except NotConfmanError:
+                    if any_item:
+                        raise
+                    outcome = self.system.outcome(200, first)
+                    raise not_confman(
+                        Answer(opened.node, 200, first, opened.redirected, outcome), self.system
+                    ) from None
+
+    async def _kept(self, node: str, listing: Listing[_T], first: int | None = None) -> list[_T]:
+        """The items of a bounded list, or only the ``first`` ones."""
+        made: list[_T] = []
+        async with aclosing(self._each(node, listing, bounds.KEPT_LIST_BYTES)) as items:
+            async for item in items:
+                if len(made) >= bounds.KEPT_ITEMS:
+                    raise OversizedError(f"{node} lists more than {bounds.KEPT_ITEMS:,} items, the most that is taken")
+                made.append(item)
+                if len(made) == first:
+                    break
+        return made
+
+    def _error_of(self, answer: Answer) -> ClusterError:
+        return error_of(answer, self._short.get(answer.node, answer.node), self.system)
+
+    def _unreachable(self, node: str, error: httpx.HTTPError | TimeoutError) -> ClusterError:
+        kind, detail = classify(error)
+        if kind is PollKind.NOT_CONFMAN:
+            title = self.system.facts.title
+            return NotConfmanError(f"{node} answers with something that is not {title}'s: {detail}")
+        return UnreachableError(f"{self._short.get(node, node)} can't be reached: {detail}", kind)
+
+
+@contextmanager
+def _naming_in_errors(node: str, system: System) -> Iterator[None]:
+    """While a 200 answer is parsed: turn errors in its content into one that names the node."""
+    try:
+        yield
+    except (KeyError, TypeError, ValueError, AttributeError, OverflowError, RecursionError) as error:
+        text = plain(str(error), 60)
+        raise NotConfmanError(f"{node} answers 200 with something that is not {system.facts.title}'s: {text}") from None

@@ -1,0 +1,56 @@
+"""Classifies httpx's exceptions for polls, probes and seeding (the load has `load.causes`)."""
+
+from __future__ import annotations
+
+import socket
+import ssl
+
+import httpx
+
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.clients.tls import tls_failure, wants_certificate
+from confman_tui.core.lacking import chain, lacking
+
+GATEWAY = (502, 503, 504)
+"""Statuses of a proxy that can't reach the node behind it."""
+_MAX_TEXT = 120
+
+
+def plain(text: str, limit: int = _MAX_TEXT) -> str:
+    """Text from outside as one short line, without control characters."""
+    head = text[: 4 * limit]
+    kept = " ".join("".join(char if char.isprintable() else " " for char in head).split())
+    return kept if len(kept) <= limit and len(text) <= 4 * limit else kept[: limit - 1] + "…"
+
+
+def classify(error: BaseException) -> tuple[PollKind, str]:
+    """How a request failed, as a kind and in words, without any URL or key."""
+    if isinstance(error, httpx.TimeoutException | TimeoutError):
+        return PollKind.TIMEOUT, "no answer in time"
+    lack = lacking(error)
+    if lack is not None:
+        return PollKind.NOT_SENT, f"this machine: {lack}"
+    found = tuple(chain(error))
+    tls = next((one for one in found if isinstance(one, ssl.SSLError)), None)
+    # TLS 1.3 tells a client only after connecting that its certificate is missing or wrong.
+    if tls is not None and (isinstance(error, httpx.ConnectError) or wants_certificate(tls)):
+        bad = isinstance(tls, ssl.SSLCertVerificationError) or wants_certificate(tls)
+        return PollKind.UNTRUSTED if bad else PollKind.NOT_CONFMAN, plain(tls_failure(tls))
+    if isinstance(error, httpx.ConnectError | OSError):
+        if any(isinstance(one, ConnectionRefusedError) for one in found):
+            return PollKind.REFUSED, "connection refused"
+        if any(isinstance(one, socket.gaierror) for one in found):
+            return PollKind.ERROR, "the host name does not resolve"
+    if isinstance(error, httpx.ReadError | httpx.WriteError | httpx.CloseError | ConnectionError):
+        return PollKind.RESET, "connection reset"
+    if isinstance(error, httpx.RemoteProtocolError):
+        text = str(error)
+        if "disconnected" in text or "closed connection" in text:
+            return PollKind.RESET, "connection closed before the whole answer"
+        return PollKind.NOT_CONFMAN, f"does not speak HTTP: {plain(text)}"
+    if isinstance(error, httpx.DecodingError):
+        return PollKind.NOT_CONFMAN, "gives an answer that can't be decoded"
+    errno = next((one for one in found if isinstance(one, OSError) and one.strerror), None)
+    if errno is not None:
+        return PollKind.ERROR, plain(str(errno.strerror).lower())
+    return PollKind.ERROR, plain(str(error)) or type(error).__name__

@@ -1,0 +1,228 @@
+"""Sends httpx's requests with less CPU time than httpx's own transport, for answers that are small.
+
+The watch asks each node several times a second beside a run, and the time for which a poll keeps a core busy shows in a
+fast reader's p99. httptools, uvicorn's parser, reads the answers.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+from collections.abc import Sequence
+from typing import Any, Final, cast
+
+import httptools
+import httpx
+
+from confman_tui.clients.bounds import MB, PROBLEM_BYTES
+
+MOST_BYTES: Final = MB
+"""An answer with a larger body is cut off after it, so that callers that allow no more see that it is too large."""
+FRAME_BYTES: Final = PROBLEM_BYTES
+"""Bound of what is not body: headers, interim answers, sizes of chunks, trailers."""
+
+
+class _Connection(asyncio.Protocol):
+    """One connection, with one request at a time."""
+
+    def __init__(self) -> None:
+        self._transport: asyncio.Transport | None = None
+        self._parser: Any = None
+        self._answer: asyncio.Future[httpx.Response] | None = None
+        self._headers: list[tuple[bytes, bytes]] = []
+        self._body = bytearray()
+        self._received = 0
+        """Bytes since the request."""
+        self._in_body = False
+        self._failure: httpx.HTTPError | None = None
+        """Why it was closed."""
+        self.reusable = False
+        """Whether the next request may be sent over it."""
+
+    # -- asyncio's protocol
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._transport = cast(asyncio.Transport, transport)  # uvloop's transport is one in all but name
+        self.reusable = True
+
+    def data_received(self, data: bytes) -> None:
+        if self._answer is None or self._answer.done():
+            self._fail(httpx.RemoteProtocolError("an answer that was not asked for"))
+            return
+        self._received += len(data)
+        try:
+            self._parser.feed_data(data)
+        except httptools.HttpParserUpgrade:
+            self._fail(httpx.RemoteProtocolError("an answer that changes the protocol"))
+        except httptools.HttpParserError as error:
+            self._fail(httpx.RemoteProtocolError(str(error)))
+        else:
+            if len(self._body) > MOST_BYTES:
+                self._end(reusable=False)
+            elif self._received - len(self._body) > FRAME_BYTES:
+                self._fail(httpx.RemoteProtocolError("headers or chunks without end"))
+
+    def eof_received(self) -> None:
+        names = {name.lower() for name, _ in self._headers}
+        if self._in_body and not names & {b"content-length", b"transfer-encoding"}:
+            self._end(reusable=False)  # such a body ends with the connection
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self.reusable = False
+        if exc is not None:
+            error: httpx.HTTPError = httpx.ReadError(str(exc))
+            error.__cause__ = exc
+        elif self._received:
+            error = httpx.RemoteProtocolError("the server closed connection before the whole answer")
+        else:
+            error = httpx.RemoteProtocolError("the server disconnected without an answer")
+        self._fail(error)
+
+    # -- httptools' protocol
+
+    def on_message_begin(self) -> None:
+        if self._answer is not None and self._answer.done():
+            self.close()  # a second answer to one request
+
+    def on_header(self, name: bytes, value: bytes) -> None:
+        if not self._in_body:  # trailers say nothing that matters here
+            self._headers.append((name, value))
+
+    def on_headers_complete(self) -> None:
+        self._in_body = True
+
+    def on_body(self, body: bytes) -> None:
+        self._body += body
+
+    def on_message_complete(self) -> None:
+        status = self._parser.get_status_code()
+        if status < 100:
+            self._fail(httpx.RemoteProtocolError(f"status {status}"))
+        elif status < 200:
+            self._clear()  # an interim answer, which the real one follows
+        else:
+            self._end(reusable=self._parser.should_keep_alive())
+
+    # -- requests
+
+    async def send(self, request: bytes) -> httpx.Response:
+        """Send a request, and wait for the whole answer. Raises httpx.HTTPError; closes the connection if cancelled."""
+        assert self._transport is not None
+        if self._failure is not None:
+            raise self._failure  # it was closed before the request
+        self._parser = httptools.HttpResponseParser(self)
+        self._clear()
+        self._received = 0
+        self._answer = asyncio.get_running_loop().create_future()
+        try:
+            self._transport.write(request)
+            return await self._answer
+        except asyncio.CancelledError:
+            self.close()
+            raise
+        finally:
+            self._answer = None
+
+    def _clear(self) -> None:
+        self._headers, self._body, self._in_body = [], bytearray(), False
+
+    def _end(self, *, reusable: bool) -> None:
+        if self._answer is not None and not self._answer.done():
+            status, stream = self._parser.get_status_code(), httpx.ByteStream(bytes(self._body))
+            self._answer.set_result(httpx.Response(status, headers=self._headers, stream=stream))
+        if not reusable:
+            self.close()
+
+    def _fail(self, error: httpx.HTTPError) -> None:
+        self._failure = self._failure or error
+        if self._answer is not None and not self._answer.done():
+            self._answer.set_exception(error)
+        self.close()
+
+    def close(self) -> None:
+        """Close it at once."""
+        self.reusable = False
+        if self._transport is not None:
+            self._transport.abort()
+
+
+class LightTransport(httpx.AsyncBaseTransport):
+    """HTTP/1.1 over kept connections, as many as there are requests at one time. Proxies are not used.
+
+    An answer is complete when its request returns, with a body of little more than `MOST_BYTES` at most. Of httpx's
+    timeouts only the one for connecting is kept; the caller bounds the rest. It belongs to the event loop that uses it.
+    """
+
+    def __init__(self, tls: ssl.SSLContext) -> None:
+        """``tls``: which certificates are accepted."""
+        self._tls = tls
+        self._idle: dict[tuple[str, str, int], list[_Connection]] = {}
+        self._begin_with: dict[tuple[str, str, int], int] = {}
+        """Per node with several addresses: the place of the one that answered last, or after one that did not."""
+
+    async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
+        """Raises httpx.ConnectError, ConnectTimeout, ReadError, RemoteProtocolError or LocalProtocolError."""
+        url = request.url
+        secure = url.scheme == "https"
+        node = (url.scheme, url.host, url.port or (443 if secure else 80))
+        idle = self._idle.setdefault(node, [])
+        head = _head(request)
+        body = b"".join([part async for part in cast(httpx.AsyncByteStream, request.stream)])
+        while idle:
+            connection = idle.pop()
+            if connection.reusable:
+                break
+        else:
+            connection = await self._connect(node, request.extensions.get("timeout", {}).get("connect"))
+        response = await connection.send(head + body)
+        if connection.reusable:
+            idle.append(connection)
+        return response
+
+    async def _connect(self, node: tuple[str, str, int], within_s: float | None) -> _Connection:
+        loop = asyncio.get_running_loop()
+        scheme, host, port = node
+        secure = scheme == "https"
+        failure: OSError | None = None
+        try:
+            async with asyncio.timeout(within_s):
+                addresses: Sequence[Any] = await loop.getaddrinfo(host, port, type=1)
+                first = self._begin_with.get(node, 0)
+                for place in range(first, first + len(addresses)):
+                    address = addresses[place % len(addresses)][-1]
+                    self._begin_with[node] = place + 1  # if this one is silent, the time ends here
+                    try:
+                        _, connection = await loop.create_connection(
+                            _Connection,
+                            address[0],
+                            port,
+                            ssl=self._tls if secure else None,
+                            server_hostname=host if secure else None,
+                        )
+                    except OSError as error:
+                        failure = failure or error  # the first address is the one that answered last
+                    else:
+                        self._begin_with[node] = place
+                        return connection
+        except TimeoutError:
+            raise httpx.ConnectTimeout("") from None
+        except OSError as error:
+            failure = error
+        raise httpx.ConnectError(str(failure)) from failure
+
+    async def aclose(self) -> None:
+        """Close the connections that are not in use."""
+        for idle in self._idle.values():
+            for connection in idle:
+                connection.close()
+        self._idle.clear()
+
+
+def _head(request: httpx.Request) -> bytes:
+    """Request line and headers. Raises httpx.LocalProtocolError."""
+    lines = [b" ".join((request.method.encode("ascii"), request.url.raw_path, b"HTTP/1.1"))]
+    lines += [name + b": " + value for name, value in request.headers.raw]
+    head = b"\r\n".join(lines)
+    if head.count(b"\n") != len(lines) - 1 or head.count(b"\r") != len(lines) - 1:
+        raise httpx.LocalProtocolError("a line break in a header")
+    return head + b"\r\n\r\n"

@@ -1,0 +1,1 @@
+"""Parses the metrics that a node serves. Pure."""

@@ -1,0 +1,114 @@
+"""Reads a node's metrics.
+
+Prometheus' own parser takes 20 µs per line, and an answer has hundreds of them, so it only gets those that are used
+here. Their number and length are limited, since the parser's time grows with both.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from math import isfinite
+from typing import Final
+
+from prometheus_client.parser import text_string_to_metric_families
+from prometheus_client.samples import Sample
+
+from confman_tui.clients.metrics.totals import Histogram, NodeTotals
+from confman_tui.systems.interface import Series
+
+MOST_LINES: Final = 1000
+"""Three nodes need 100 lines, each further one 20."""
+LINE_CHARACTERS: Final = 500
+"""A recorded line has up to 250."""
+LARGEST: Final = 2**53
+"""Of a count; larger ones are no longer exact."""
+
+_OF_HISTOGRAM: Final = tuple(f"_{part}{end}" for part in ("bucket", "sum", "count") for end in "{ ")
+_NONE: Final = NodeTotals()
+
+
+class ExpositionError(ValueError):
+    """An answer is not in Prometheus' text format or has impossible values; the message says what is wrong."""
+
+
+def parse(body: bytes, wanted: Mapping[str, Sequence[Series]]) -> NodeTotals:
+    """Parse a node's answer. A series appears with its first event, so a missing one stands for zero.
+
+    Args:
+        body: of the answer.
+        wanted: see `confman_tui.systems.interface.Metrics.series`.
+
+    Raises:
+        ExpositionError: the answer is malformed.
+    """
+    text = body.decode("utf-8", "replace")
+    if "# TYPE " not in text:
+        raise ExpositionError("not Prometheus' text format")
+    names = tuple(series.name for several in wanted.values() for series in several)
+    lines = [line for line in text.split("\n") if line.startswith(names)]
+    found: dict[str, int | Histogram] = {}
+    left = MOST_LINES
+    for field, several in wanted.items():
+        is_histogram = isinstance(getattr(_NONE, field), Histogram)
+        sums = _Sums()
+        for series in several:
+            used = [line for line in lines if _is_of(line, series, is_histogram)]
+            left -= len(used)
+            if left < 0 or any(len(line) > LINE_CHARACTERS for line in used):
+                raise ExpositionError("far more lines than a node's metrics have")
+            sums.add(_samples(used), series)
+        found[field] = Histogram(sums.count, sums.total_ms, sums.buckets) if is_histogram else sums.count
+    return NodeTotals(**found)  # type: ignore[arg-type]
+
+
+def gauge(body: bytes, series: Series) -> int:
+    """The present value of one metric in a node's answer; 0 if it is missing. Raises as `parse` does."""
+    return parse(body, {"pending": (series,)}).pending
+
+
+def _is_of(line: str, series: Series, is_histogram: bool) -> bool:
+    if not line.startswith(series.name) or series.label not in line:
+        return False
+    return any(part in line for part in _OF_HISTOGRAM) if is_histogram else line[len(series.name) :][:1] in "{ "
+
+
+def _samples(lines: Sequence[str]) -> list[Sample]:
+    try:
+        return [one for family in text_string_to_metric_families("\n".join(lines)) for one in family.samples]
+    except (ValueError, KeyError, IndexError) as error:
+        raise ExpositionError("not Prometheus' text format") from error
+
+
+class _Sums:
+    """One metric, summed over its label sets."""
+
+    def __init__(self) -> None:
+        self.count = 0
+        self.total_ms = 0.0
+        self.buckets: Counter[float] = Counter()
+
+    def add(self, samples: Sequence[Sample], series: Series) -> None:
+        """Raises ExpositionError."""
+        try:
+            for sample in samples:
+                if sample.name.endswith("_bucket"):
+                    self.buckets[float(sample.labels["le"]) * series.ms] += _whole(sample.value)
+                elif sample.name.endswith("_sum") and not series.name.endswith("_sum"):
+                    self.total_ms += _number(sample.value) * series.ms
+                elif series.largest:
+                    self.count = max(self.count, _whole(sample.value))
+                else:
+                    self.count += _whole(sample.value)
+        except (ValueError, KeyError, OverflowError) as error:
+            raise ExpositionError("metrics with impossible values") from error
+
+
+def _number(value: float) -> float:
+    if not (isfinite(value) and 0 <= value <= LARGEST):
+        raise ValueError(value)
+    return float(value)
+
+
+def _whole(value: float) -> int:
+    return int(_number(value))

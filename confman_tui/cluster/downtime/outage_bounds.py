@@ -1,0 +1,120 @@
+"""Computes bounds on how long writes were impossible within a period without acknowledgements. Pure.
+
+Writes became impossible between the last acknowledgement before the period (A) and the first attempt after A, plus the
+longest of the last 32 waits for an acknowledgement. They became possible again before the first acknowledgement after
+the period (B), and after the last moment at which B's node is known to have accepted no write. Such a moment is the
+start of a failed write to that node, or a poll that showed that it does not lead; or, if B's write itself waited for
+more than 100 ms and twice the usual waits, the start of that wait. Attempts at other nodes prove nothing about this
+one, since users keep trying a dead leader.
+
+The shortest possible time lies between these two moments. The longest one is from A to B plus 10 ms at each edge, which
+is the most that another client would see if it writes every 10 ms.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
+
+CLIENT_S = 0.01
+"""How much more of an outage another client may see at each edge."""
+SLOW_WAITS = 2.0
+"""A write counts as delayed by an outage if it waited longer than this many times the longest earlier wait …"""
+SLOW_S = 0.1
+"""… and longer than this. (The first write to a new leader may take 50 ms where later ones are faster.)"""
+
+_WAITS_KEPT = 32
+
+
+@dataclass(frozen=True, slots=True)
+class Bounds:
+    """For how long writes were impossible: likely ± uncertainty, in seconds."""
+
+    likely_s: float
+    uncertainty_s: float
+    from_poll: bool = False
+    """Whether there was no earlier attempt, so that it counts from a poll."""
+
+
+@dataclass(frozen=True, slots=True)
+class Beginning:
+    """The beginning of a period without acknowledgements."""
+
+    start: float
+    latest: float
+    """From then on at the latest, writes were impossible."""
+    lost: float | None = None
+    """Writes were still possible then, if later than ``start``."""
+    blind: float = 0.0
+    """How much earlier they may already have been impossible."""
+    from_poll: bool = False
+    """Whether it begins at a poll, because there was no earlier attempt."""
+
+
+class OutageBounds:
+    """Computes the bounds from the last waits and the evidence about the nodes."""
+
+    def __init__(self) -> None:
+        self.evidence = ServiceEvidence()
+        """Evidence about the nodes besides acknowledgements."""
+        self._waits: deque[float] = deque(maxlen=_WAITS_KEPT)
+
+    def waited(self, seconds: Iterable[float]) -> None:
+        """Take the waits of acknowledged writes, in order."""
+        self._waits.extend(seconds)
+
+    @property
+    def _longest_wait(self) -> float:
+        return max(self._waits, default=0.0)
+
+    def beginning(
+        self, begin: float | None, begun: float, before: float | None, first: float | None, edge: float
+    ) -> Beginning:
+        """Find the beginning of a period that ends now.
+
+        Args:
+            begin: its beginning as known before its end: ``before``, or the first attempt after a long time without
+                any; None without any attempt.
+            begun: when the write that ends it was sent.
+            before: the last acknowledgement before it, if there was one.
+            first: the first attempt in it.
+            edge: the time from the attempt before that one until it.
+        """
+        if begin is None:
+            begin = before if before is not None else begun
+        if begun < begin:
+            # it was in flight all the time, so this counts as an attempt even if no other write was started
+            begin = max(begun, before) if before is not None else begun
+            return Beginning(begin, begin + self._longest_wait)
+        if before is None:
+            return Beginning(begin, begin)
+        if begin == before:
+            latest = begin if first is None else first
+            seen = self.evidence.last_leading(before, latest)
+            return Beginning(begin, latest + self._longest_wait, lost=seen)
+        # there was no attempt for long: use the polls of the leader instead
+        seen = self.evidence.last_leading(max(before, begin - edge), begin)
+        if seen is not None:
+            return Beginning(seen, begin + self._longest_wait, from_poll=True)
+        return Beginning(begin, begin, blind=edge)
+
+    def bounds(self, beginning: Beginning, at: float, begun: float, node: str, attempt_before: float | None) -> Bounds:
+        """The bounds of the period from ``beginning`` to ``at``.
+
+        Args:
+            beginning: from `beginning`.
+            at: the acknowledgement that ends it.
+            begun: when that write was sent.
+            node: the node that acknowledged it; empty: not known, and every attempt counts as one at it.
+            attempt_before: the last attempt at any node before ``begun``.
+        """
+        latest = min(beginning.latest, at)
+        denied = self.evidence.last_denial(node, latest, at) if node else attempt_before
+        slow = max(SLOW_S, SLOW_WAITS * self._longest_wait)
+        possible = max(latest, denied or latest, at - slow if at - begun > slow else latest)
+        longest, shortest = at - (beginning.lost or beginning.start) + 2 * CLIENT_S, possible - latest
+        uncertainty = (longest - shortest) / 2 + beginning.blind
+        return Bounds((longest + shortest) / 2, uncertainty, beginning.from_poll)

@@ -1,0 +1,179 @@
+"""The guard: a small process that undoes lasting faults when this program has ended, even by SIGKILL, and that runs the
+user's commands for faults.
+
+What would last is noted there before it is done. When the guard's standard input ends, the program is gone or about to
+go: the guard undoes what still stands, and ends. `confman_tui.faults.guard_process` is the process.
+"""
+
+from __future__ import annotations
+
+import os
+import shlex
+import threading
+from collections.abc import Iterator
+from concurrent.futures import Future
+from contextlib import suppress
+
+import msgspec
+
+from confman_tui.core.child_process.inside import STDERR
+from confman_tui.core.child_process.pipes import incoming
+from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.local_process import hidden_secrets
+from confman_tui.settings.fault_kinds import FaultKind
+
+MODULE = "confman_tui.faults.guard_process"
+ENDS_WITHIN_S = 30.0
+"""More than the guard needs to end all commands and to undo all faults."""
+SECRETS = ("CONFMAN_BENCH_API_KEY", "CONFMAN_BENCH_PASSWORD")
+"""Environment variables with this program's secrets, which commands don't get."""
+
+
+class Begin(msgspec.Struct, frozen=True, tag=True):
+    """The first message."""
+
+    environment: dict[str, str]
+    """Of the commands, each byte as one character."""
+
+
+class Undo(msgspec.Struct, frozen=True):
+    """Ends a lasting fault: a command, or SIGCONT to a process."""
+
+    words: tuple[str, ...] = ()
+    pid: int = 0
+    created: float = 0.0
+    """psutil's creation time; with the pid it names a process for good."""
+
+
+class Task(msgspec.Struct, frozen=True, tag=True):
+    """What the guard takes note of, and the command that it runs. Tasks for one node are done in their order."""
+
+    node: str
+    words: tuple[str, ...] = ()
+    """The command; empty: there is only something to note."""
+    log: str = ""
+    """A file for the output of a command that may go on for as long as the node that it starts; empty: it is ended if
+    it takes too long."""
+    lasting: FaultKind | None = None
+    """The fault that must be undone at the end from now on."""
+    undo: Undo = Undo()
+    """What undoes it."""
+    ends: FaultKind | None = None
+    """The lasting fault that is over once this has succeeded."""
+    number: int = 0
+    """Its own, for the answer."""
+
+
+class Done(msgspec.Struct, frozen=True, tag=True):
+    """The answer to a task."""
+
+    number: int
+    problem: str
+    """What went wrong, to stand behind "the command"; empty if nothing did."""
+
+
+class StillStands(msgspec.Struct, frozen=True, tag=True):
+    """At the end, a fault could not be undone."""
+
+    task: Task
+    """The one that caused it."""
+    problem: str
+
+    @property
+    def sentence(self) -> str:
+        """For the user, with the command that ends it."""
+        state = "paused" if self.task.lasting is FaultKind.PAUSE else "isolated"
+        way = f". Run it yourself: {shlex.join(hidden_secrets(self.task.undo.words))}" if self.task.undo.words else ""
+        return f"{self.task.node} may still be {state}: the command that ends that {self.problem}{way}"
+
+
+def _environment() -> Iterator[tuple[str, str]]:
+    for key, text in os.environb.items():
+        yield key.decode("latin-1"), text.decode("latin-1")
+
+
+class Guard:
+    """The program's side: starts the process when it is needed. Thread-safe."""
+
+    def __init__(self) -> None:
+        self._process: ChildProcess | None = None
+        self._listener = threading.Thread()
+        self._tasks: dict[int, tuple[Task, Future[str]]] = {}
+        self._standing: dict[tuple[str, FaultKind], Task] = {}
+        """Lasting faults, for the next guard if this one is killed."""
+        self._left: list[StillStands] = []
+        self._last = 0
+        self._lock = threading.RLock()
+
+    @property
+    def pid(self) -> int | None:
+        """Of the process, None while there is none."""
+        return None if self._process is None else self._process.pid
+
+    def start(self) -> None:
+        """Start the process before it is needed; raises FaultRefusedError if it can't be."""
+        with self._lock:
+            if self._process is not None and self._process.poll() is None:
+                return
+            if self._listener.ident is not None:
+                self._listener.join()
+            # for its last words, if this program is killed
+            terminal = os.dup(STDERR)
+            try:
+                self._process = process = start(MODULE, str(terminal), own_session=True, inherit=(terminal,))
+                process.send(Begin({key: text for key, text in _environment() if key not in SECRETS}))
+            except OSError as error:
+                raise FaultRefusedError(f"nothing was done: the guard can't be started ({error.strerror})") from error
+            finally:
+                os.close(terminal)
+            self._listener = threading.Thread(target=self._listen, args=(process,), name="fault guard", daemon=True)
+            self._listener.start()
+            for task in tuple(self._standing.values()):
+                self.do(Task(task.node, lasting=task.lasting, undo=task.undo))
+
+    def do(self, task: Task) -> Future[str]:
+        """Let the guard do a task. The future gets what went wrong, as in `Done`; raises FaultRefusedError if there is
+        no guard."""
+        with self._lock:
+            self.start()
+            assert self._process is not None
+            self._last += 1
+            task = msgspec.structs.replace(task, number=self._last)
+            answer: Future[str] = Future()
+            self._tasks[task.number] = task, answer
+            if task.lasting is not None:
+                self._standing[task.node, task.lasting] = task
+            try:
+                self._process.send(task)
+            except OSError as error:
+                raise FaultRefusedError("nothing was done: the guard that would undo it has ended") from error
+            return answer
+
+    def close(self) -> tuple[StillStands, ...]:
+        """End it and wait until it has undone what stands. Returns what it could not undo."""
+        with self._lock:
+            if self._standing:
+                with suppress(FaultRefusedError):
+                    self.start()
+            process, self._process = self._process, None
+        if process is None:
+            return ()
+        process.close_input()
+        self._listener.join(ENDS_WITHIN_S)
+        process.end(1.0)
+        return tuple(self._left)
+
+    def _listen(self, process: ChildProcess) -> None:
+        assert process.stdout is not None
+        with suppress(OSError, ValueError):
+            for message in incoming(process.stdout.fileno(), Done | StillStands):
+                if isinstance(message, StillStands):
+                    self._left.append(message)
+                    continue
+                task, answer = self._tasks.pop(message.number)
+                if task.ends is not None and not message.problem:
+                    self._standing.pop((task.node, task.ends), None)
+                answer.set_result(message.problem)
+        while self._tasks:
+            self._tasks.popitem()[1][1].set_result("was lost with the guard that ran it")

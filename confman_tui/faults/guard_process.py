@@ -1,0 +1,161 @@
+"""The guard's process: see `confman_tui.faults.guard`.
+
+Unlike other children, it must not be ended together with the program, and signals from a terminal or a user don't end
+it. It works on one thread for each node.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+from collections import defaultdict
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from time import monotonic, sleep
+from typing import IO
+
+import psutil
+
+from confman_tui.core.child_process.inside import STDIN, STDOUT
+from confman_tui.core.child_process.pipes import incoming, send
+from confman_tui.faults.guard import Begin, Done, StillStands, Task, Undo
+from confman_tui.settings.fault_kinds import FaultKind
+
+LIMIT_S = 30.0
+"""A command that takes longer has hung, and is ended."""
+LAST_LIMIT_S = 5.0
+"""The same once the program has ended."""
+LAST_TRIES = 3
+"""How often the undoing of a fault is tried then."""
+_CREATED_WITHIN_S = 2.0
+"""Tolerance of a process's creation time, in seconds: two processes may compute different ones if the clock was changed
+in between. (SIGCONT to a process that is not paused does nothing.)"""
+_SHOWN = 200
+
+
+class _Node:
+    """One node's commands, one after another, and the lasting faults that they have caused."""
+
+    def __init__(self) -> None:
+        self.turns = ThreadPoolExecutor(1)
+        self.standing: dict[FaultKind, Task] = {}
+
+
+class GuardProcess:
+    """Does the program's tasks until its messages end."""
+
+    def __init__(self, terminal: int) -> None:
+        """``terminal``: descriptor for what the user must know if the program is gone."""
+        self._terminal = terminal
+        self._nodes: defaultdict[str, _Node] = defaultdict(_Node)
+        self._ending = threading.Event()
+        self._sending = threading.Lock()
+
+    def live(self) -> None:
+        """Do all tasks, and undo what stands then."""
+        for message in incoming(STDIN, Begin | Task):
+            if isinstance(message, Task):
+                node = self._nodes[message.node]
+                node.turns.submit(self._do, node, message)
+                continue
+            os.environb.clear()
+            for key, text in message.environment.items():
+                os.environb[key.encode("latin-1")] = text.encode("latin-1")
+        self._ending.set()
+        for node in self._nodes.values():
+            node.turns.submit(self._undo_all, node)
+        for node in self._nodes.values():
+            node.turns.shutdown()
+
+    def _report(self, message: Done | StillStands) -> bool:
+        """Tell the program; False if it is gone."""
+        with self._sending, suppress(OSError):
+            send(STDOUT, message)
+            return True
+        return False
+
+    def _do(self, node: _Node, task: Task) -> None:
+        if task.lasting is not None:
+            if self._ending.is_set():
+                return
+            # before it runs, since it may have its effect and never return
+            node.standing[task.lasting] = task
+        if task.log:
+            # later tasks don't wait for a command that goes on with the node that it has started
+            threading.Thread(target=lambda: self._answer(task, self._run(task.words, task.log)), daemon=True).start()
+            return
+        problem = self._run(task.words) if task.words else ""
+        if not problem and task.ends is not None:
+            node.standing.pop(task.ends, None)
+        self._answer(task, problem)
+
+    def _answer(self, task: Task, problem: str) -> None:
+        self._report(Done(task.number, problem))
+
+    def _run(self, words: Sequence[str], log: str = "") -> str:
+        """Run a command in a session of its own. Returns what went wrong; empty if it succeeded."""
+        began = monotonic()
+        try:
+            with open(log, "ab+", opener=_private) if log else tempfile.TemporaryFile() as output:
+                process = subprocess.Popen(
+                    words, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True
+                )
+                while process.poll() is None:
+                    took = monotonic() - began
+                    if not log and took >= (LAST_LIMIT_S if self._ending.is_set() else LIMIT_S):
+                        with suppress(ProcessLookupError, PermissionError):
+                            os.killpg(process.pid, signal.SIGKILL)
+                        process.wait()
+                        return f"did not return for {took:.0f} s and was ended{_last_line(output)}"
+                    with suppress(subprocess.TimeoutExpired):
+                        process.wait(None if log else 0.1)
+                code = process.returncode
+                how = f"ended with code {code}" if code > 0 else f"was ended by signal {-code}"
+                return how + _last_line(output) if code else ""
+        except (OSError, ValueError) as error:
+            return f"can't be run: {words[0]}: {getattr(error, 'strerror', None) or error}"
+
+    def _undo_all(self, node: _Node) -> None:
+        for task in node.standing.values():
+            for tried in range(LAST_TRIES):
+                sleep(float(tried > 0))
+                if not (problem := self._undo(task.undo)):
+                    break
+            else:
+                left = StillStands(task, problem)
+                if not self._report(left):
+                    with suppress(OSError):
+                        os.write(self._terminal, f"\r\nconfman-tui: {left.sentence}\r\n".encode())
+
+    def _undo(self, undo: Undo) -> str:
+        if undo.words:
+            return self._run(undo.words)
+        with suppress(psutil.Error, ProcessLookupError, PermissionError):
+            if abs(psutil.Process(undo.pid).create_time() - undo.created) < _CREATED_WITHIN_S:
+                os.kill(undo.pid, signal.SIGCONT)
+        return ""
+
+
+def _private(path: str, flags: int) -> int:
+    return os.open(path, flags, 0o600)
+
+
+def _last_line(output: IO[bytes]) -> str:
+    """The last line that a command has printed, behind a colon; empty without one."""
+    end = output.seek(0, os.SEEK_END)
+    output.seek(max(0, end - 4096))
+    lines = output.read().decode("utf-8", "replace").split("\n")
+    last = next((line.strip() for line in reversed(lines) if line.strip()), "")
+    return f": {''.join(char if char.isprintable() else '?' for char in last[:_SHOWN])}" if last else ""
+
+
+if __name__ == "__main__":
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGTSTP):
+        # a handler and not SIG_IGN, which the commands would inherit
+        signal.signal(number, lambda *_: None)
+    GuardProcess(int(sys.argv[2])).live()

@@ -1,0 +1,72 @@
+"""How long and how far the rate of acknowledged writes fell after an event. Pure.
+
+There is a dip when some second has less than 90 % of the acknowledgements expected from the rate before, and fewer than
+every second before (`recovery` uses longer windows if writes are few). The dip is the period with the most missing
+acknowledgements compared with that share (the maximum subarray, Kadane), so a pause of 300 ms is a dip of 300 ms, not
+of all the seconds that it touches. Differences that chance explains are ignored: less than three standard deviations of
+as many independent writes (Poisson).
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from math import sqrt
+
+from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory
+from confman_tui.cluster.recovery import RECOVERED_SHARE, span_of
+
+LEAST_DEVIATIONS = 3.0
+
+
+@dataclass(frozen=True, slots=True)
+class Dip:
+    """A period of lower throughput."""
+
+    start: float
+    end: float
+    share: float
+    """As a share of the rate before."""
+    missed: float
+    """Writes missing in it compared with the rate before."""
+
+
+def dip_between(history: AckHistory, since: float, until: float, rate: float, before_s: float) -> Dip | None:
+    """The dip between two moments; None if there was none.
+
+    Args:
+        history: the acknowledgements.
+        since: the time of the event that may have caused it.
+        until: the end of the search; all earlier acknowledgements must be known.
+        rate: per second, from `recovery.rate_before`.
+        before_s: over how many seconds before ``since`` the rate was measured.
+    """
+    width = round(span_of(rate) * BINS_PER_SECOND)
+    counts = [count for _, count in history.per_tenth(since, until)]
+    earlier = [count for _, count in history.per_tenth(since - before_s, since)]
+    expected = RECOVERED_SHARE * rate * width / BINS_PER_SECOND
+    weakest = min([expected, *_sums(earlier, width)])
+    if min(_sums(counts, width), default=weakest) >= weakest:
+        return None
+    first, last = _most_missing(counts, RECOVERED_SHARE * rate / BINS_PER_SECOND)
+    seconds = (last - first) / BINS_PER_SECOND
+    count = sum(counts[first:last])
+    if rate * seconds - count < LEAST_DEVIATIONS * sqrt(rate * seconds):
+        return None
+    start = max(since, int(since * BINS_PER_SECOND + first) / BINS_PER_SECOND)
+    return Dip(start, start + seconds, count / (rate * seconds), rate * seconds - count)
+
+
+def _sums(counts: list[int], width: int) -> list[int]:
+    return [sum(counts[at : at + width]) for at in range(len(counts) - width + 1)]
+
+
+def _most_missing(counts: list[int], expected: float) -> tuple[int, int]:
+    """The range [first, last) in which the most are missing."""
+    best, found, missing, first = 0.0, (0, 1), 0.0, 0
+    for at, count in enumerate(counts):
+        if missing <= 0:
+            missing, first = 0.0, at
+        missing += expected - count
+        if missing > best:
+            best, found = missing, (first, at + 1)
+    return found

@@ -1,0 +1,208 @@
+"""Faults on nodes that this program did not start: by the user's commands, or else by signals to processes of the same
+user on this machine's loopback."""
+
+from __future__ import annotations
+
+import atexit
+import os
+import shlex
+import signal
+from collections.abc import Callable, Sequence
+from concurrent.futures import Future
+from contextlib import suppress
+from math import inf
+from pathlib import Path
+from threading import RLock
+from time import monotonic
+
+from confman_tui.clients.addresses import host_of, port_of
+from confman_tui.cluster.elections import FaultCommand
+from confman_tui.core.clock import Clock, now
+from confman_tui.faults.control import FaultRefusedError, WithoutLinks
+from confman_tui.faults.guard import Guard, StillStands, Task, Undo
+from confman_tui.faults.local_process import Listener, accepts, find_listener, hidden_secrets
+from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.fault_means import UNDOING, FaultMeans, Target
+
+PREPARED_S = 3.0
+"""How long a process that was found counts as the one that listens on its port, in seconds."""
+_NOTED_WITHIN_S = 10.0
+BY_SIGNALS = FaultMeans(signals=True)
+"""Without any command."""
+_ENDS = {undoing: lasting for lasting, undoing in UNDOING.items()} | {FaultKind.KILL: FaultKind.PAUSE}
+
+
+class UsersNodes(WithoutLinks):
+    """Implements `NodeControl`. What was paused or isolated is undone by `close`, at exit, and by the guard if this
+    program was killed.
+
+    A process is looked up each time. After one was shown to the user (`describe`), only that one is signalled. A signal
+    never goes to another process that took over the pid.
+    """
+
+    def __init__(
+        self,
+        nodes: Sequence[str] = (),
+        means: FaultMeans = BY_SIGNALS,
+        log_folder: Path | None = None,
+        name_of: Callable[[str], str] = host_of,
+        clock: Clock = now,
+    ) -> None:
+        """
+        Args:
+            nodes: the configured nodes, in the user's order.
+            means: holds the commands.
+            log_folder: where the output of restarted nodes goes, ``node-{port}.log`` each; None: nowhere.
+            name_of: what a node calls itself.
+            clock: stamps the ends of commands.
+        """
+        self._nodes = tuple(nodes)
+        self._means = means
+        self._log_folder = log_folder
+        self._name_of = name_of
+        self._clock = clock
+        self._shown: dict[str, Listener] = {}
+        self._prepared: dict[str, tuple[float, Listener]] = {}
+        """Since when."""
+        self._paused: dict[str, Listener] = {}
+        self.guard = Guard()
+        self._lock = RLock()
+        atexit.register(self.close)
+
+    def describe(self, node: str, kind: str = FaultKind.KILL) -> str:
+        """The command, or pid and command line of the process. From now on, only this process may be signalled
+        there."""
+        if kind in self._means.commands:
+            return self._line(FaultKind(kind), node)
+        with self._lock:
+            self._shown[node] = found = self._paused.get(node) or find_listener(node)
+            return f"pid {found.pid}: {found.command}"
+
+    def prepare(self, node: str) -> None:
+        """Start the guard and find the node's process, which together take up to some hundred ms."""
+        with self._lock, suppress(FaultRefusedError):
+            self.guard.start()
+            if self._means.signals:
+                self._prepared[node] = (monotonic(), find_listener(node))
+
+    def kill(self, node: str) -> FaultCommand | None:
+        """SIGKILL."""
+        if FaultKind.KILL in self._means.commands:
+            return self._run(FaultKind.KILL, node)
+        with self._lock:
+            found = self._target(node)
+            if not found.send(signal.SIGKILL):
+                raise FaultRefusedError(f"pid {found.pid} has ended by itself before it could be killed")
+            self._shown.pop(node, None)
+            if node in self._paused:
+                self._forget(node)
+            return None
+
+    def pause(self, node: str) -> FaultCommand | None:
+        """SIGSTOP."""
+        if FaultKind.PAUSE in self._means.commands:
+            return self._run(FaultKind.PAUSE, node)
+        with self._lock:
+            found = self._target(node)
+            undo = Undo(pid=found.pid, created=found.created)
+            try:
+                self.guard.do(Task(node, lasting=FaultKind.PAUSE, undo=undo)).result(_NOTED_WITHIN_S)
+            except TimeoutError:
+                raise FaultRefusedError(
+                    "nothing was paused: the guard that would resume it after a crash does not answer"
+                ) from None
+            self._paused[node] = found
+            if not found.send(signal.SIGSTOP):
+                self._forget(node)
+                raise FaultRefusedError(f"pid {found.pid} has ended by itself before it could be paused")
+            self._shown.pop(node, None)
+            return None
+
+    def resume(self, node: str) -> FaultCommand | None:
+        """SIGCONT; does nothing if the node was not paused here."""
+        if FaultKind.RESUME in self._means.commands:
+            return self._run(FaultKind.RESUME, node)
+        with self._lock:
+            paused = self._paused.get(node)
+            if paused is not None:
+                gone = not paused.send(signal.SIGCONT)
+                self._forget(node)
+                if gone:
+                    raise FaultRefusedError(f"pid {paused.pid} has ended while it was paused")
+            return None
+
+    def isolate(self, node: str) -> FaultCommand:
+        """Cut its links; refused without a command."""
+        return self._run(FaultKind.ISOLATE, node)
+
+    def heal(self, node: str) -> FaultCommand:
+        """Restore them."""
+        return self._run(FaultKind.HEAL, node)
+
+    def restart(self, node: str) -> FaultCommand:
+        """Start it again; it outlives this program."""
+        if FaultKind.KILL not in self._means.commands and accepts(node):
+            raise FaultRefusedError(f"nothing was started: a process listens on port {port_of(node)} already")
+        return self._run(FaultKind.RESTART, node)
+
+    def close(self) -> tuple[StillStands, ...]:
+        """Undo all pauses and isolations, and end the guard; may take some seconds. Returns what could not be undone.
+        Other faults stay."""
+        with self._lock:
+            for node in tuple(self._paused):
+                with suppress(FaultRefusedError):
+                    self.resume(node)
+        atexit.unregister(self.close)
+        return self.guard.close()
+
+    # -- processes
+
+    def _target(self, node: str) -> Listener:
+        paused = self._paused.get(node)
+        if paused is not None:
+            return paused
+        since, found = self._prepared.pop(node, (-inf, None))
+        if found is None or monotonic() - since > PREPARED_S:
+            found = find_listener(node)
+        shown = self._shown.pop(node, None)
+        if shown is not None and (shown.pid, shown.created) != (found.pid, found.created):
+            raise FaultRefusedError(
+                f"nothing was done: pid {found.pid} listens on port {port_of(node)} now, not pid {shown.pid} as shown"
+            )
+        return found
+
+    def _forget(self, node: str) -> None:
+        del self._paused[node]
+        with suppress(FaultRefusedError):
+            self.guard.do(Task(node, ends=FaultKind.PAUSE))
+
+    # -- commands
+
+    def _words(self, kind: FaultKind, node: str) -> tuple[str, ...]:
+        if why := self._means.why_not(kind):
+            raise FaultRefusedError(why)
+        target = Target(host_of(node), port_of(node), self._nodes.index(node) + 1, self._name_of(node))
+        try:
+            return self._means.words(kind, target)
+        except ValueError as error:
+            raise FaultRefusedError(f"{node} {error}") from None
+
+    def _line(self, kind: FaultKind, node: str) -> str:
+        return shlex.join(hidden_secrets(self._words(kind, node)))
+
+    def _run(self, kind: FaultKind, node: str) -> FaultCommand:
+        command, log = FaultCommand(self._line(kind, node)), ""
+        if kind is FaultKind.RESTART:
+            log = os.devnull
+            if self._log_folder is not None:
+                self._log_folder.mkdir(parents=True, exist_ok=True)
+                log = str(self._log_folder / f"node-{port_of(node)}.log")
+        undoing = UNDOING.get(kind)
+        lasting, undo = (None, Undo()) if undoing is None else (kind, Undo(self._words(undoing, node)))
+
+        def ended(answer: Future[str]) -> None:
+            command.problem = answer.result()
+            command.returned = self._clock()
+
+        self.guard.do(Task(node, self._words(kind, node), log, lasting, undo, _ENDS.get(kind))).add_done_callback(ended)
+        return command

@@ -1,0 +1,1 @@
+"""The operations of a run and their outcomes. No network."""

@@ -1,0 +1,349 @@
+"""The program's client of the observer, the process that polls the nodes and probes writes (`process`)."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import secrets
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from confman_tui.clients.metrics.activity import NodeScrape
+from confman_tui.cluster.states import Poll
+from confman_tui.core.child_process.pipes import MessagePipe
+from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.core.clock import Clock, now
+from confman_tui.core.errors import ClusterError
+from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.history.register import RegisterRead, RegisterWrite
+from confman_tui.observer.messages import (
+    BeAlert,
+    BookWrites,
+    ModeChanged,
+    NodePolled,
+    NodeScraped,
+    ObserverCrashed,
+    ObserverOptions,
+    Polling,
+    ProbeStopped,
+    ProbeWriteEnded,
+    ProbeWritePassed,
+    ProbeWriteStarted,
+    RegisterReadBack,
+    RegistersStopped,
+    RegisterWritten,
+    ReturnEnded,
+    ScrapeAll,
+    StartProbe,
+    StartRegisters,
+    StopProbe,
+    StopRegisters,
+    ToObserver,
+    ToProgram,
+    WatchReturn,
+)
+from confman_tui.workloads.probe import ProbeObserver, idle_key, key_prefix
+
+MODULE = "confman_tui.observer.process"
+UP_WITHIN_S = 20.0
+"""How long the process may take to start: importing its packages takes seconds on a busy machine."""
+PROBE_STOPS_WITHIN_S = 4.0
+"""Slightly more than the deadline of a probe write."""
+REGISTERS_STOP_WITHIN_S = 3.0
+ENDS_WITHIN_S = 1.0
+RESTART_S = 3.0
+"""Least seconds between two replacements of a process that ended by itself."""
+
+
+class Observer:
+    """Polls and probes from `start` to `stop`. Used on the event loop that starts it."""
+
+    polls = 0
+    """Polls so far."""
+    probe_writes = 0
+    """Probe writes started so far."""
+    scrapes = 0
+    """How often a node was asked for its metrics so far."""
+    alert = False
+    """Whether the watch is alert, as last reported."""
+    _probing = _booking = _closed = _began = False
+    _alert_since = _alert_s = _booking_since = _spawned = 0.0
+    _last_words = _registers_run = ""
+    _process: ChildProcess | None = None
+    _pipe: MessagePipe | None = None
+    _ended: asyncio.Event | None = None
+    _restarting: asyncio.Task[None] | None = None
+
+    def __init__(
+        self,
+        options: ObserverOptions,
+        writes: ProbeObserver,
+        write_times: SharedWriteTimes,
+        on_poll: Callable[[Poll], None],
+        *,
+        on_trouble: Callable[[str], None],
+        on_mode: Callable[[bool, float, str], None] = lambda alert, at, reason: None,
+        clock: Clock = now,
+        on_register: Callable[[RegisterWrite | RegisterRead], None] = lambda operation: None,
+        on_return: Callable[[RegisterWrite | RegisterRead], None] = lambda operation: None,
+        on_scrape: Callable[[NodeScrape], None] = lambda scrape: None,
+        command: Sequence[str] | None = None,
+    ) -> None:
+        """
+        Args:
+            options: which nodes are watched, and how.
+            writes: gets the probe's writes.
+            write_times: when the load's writes started and were acknowledged, set by the program: the probe fills the
+                gaps.
+            on_poll: called with each poll; must return at once.
+            on_trouble: called with a sentence when the process ended by itself.
+            on_mode: called when the watch becomes alert (True) or calm, with the time and the first sign in words.
+            clock: the program's clock; the process uses the same one.
+            on_register: called with each operation on one of them that has ended.
+            on_return: called with each operation that was done because a node returned (`watch_return`).
+            on_scrape: called with each scrape: every 5 s, or every second while the watch is alert.
+            command: stands for the process's command line (tests).
+        """
+        self._options = options
+        self._writes, self._write_times = writes, write_times
+        self._on_poll = on_poll
+        self._on_trouble, self._on_mode = on_trouble, on_mode
+        self._clock = clock
+        self._on_register = on_register
+        self._on_return = on_return
+        self._registers_stopped = asyncio.Event()
+        self._on_scrape = on_scrape
+        self._command = command
+        self._run_ids: list[str] = []
+        self._up = asyncio.Event()
+        self._probe_stopped = asyncio.Event()
+
+    # -- life
+
+    async def start(self) -> None:
+        """Start to poll. The probe begins only with `start_probe`, once writing is allowed.
+
+        Raises:
+            ClusterError: its process can't be started, or did not begin in time.
+        """
+        self._spawn()
+        assert self._ended is not None
+        waits = [asyncio.create_task(event.wait()) for event in (self._up, self._ended)]
+        try:
+            await asyncio.wait(waits, timeout=UP_WITHIN_S, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            for wait in waits:
+                wait.cancel()
+        if not self._up.is_set():
+            why = self._last_words or f"not within {UP_WITHIN_S:g} s"
+            if self._ended.is_set() and not self._last_words and self._process is not None:
+                why = self._process.how_it_ended()
+            await self.stop()
+            raise ClusterError(f"the process that polls the nodes did not begin: {why}")
+        self._began = True
+
+    def _spawn(self) -> None:
+        self._spawned = time.monotonic()
+        # each process has its own keys: if two probes wrote the same key, one write would seem altered
+        run_id = secrets.token_hex(3)
+        self._run_ids.append(run_id)
+        write_times = self._write_times.descriptor
+        offset = self._clock() - time.monotonic()
+        options = replace(self._options, run_id=run_id, clock_offset=offset, write_times=write_times)
+        try:
+            process = start(MODULE, inherit=(write_times,), command=self._command)
+        except OSError as error:
+            raise ClusterError(f"the process that polls the nodes can't be started: {error.strerror}") from None
+        assert process.stdin is not None
+        assert process.stdout is not None
+        ended = self._ended = asyncio.Event()
+        self._process = process
+        self._pipe = MessagePipe(
+            asyncio.get_running_loop(),
+            process.stdout.fileno(),
+            process.stdin.fileno(),
+            ToProgram,
+            self._on_message,
+            lambda: self._lost(process, ended),
+        )
+        self._pipe.send(options)
+
+    def _lost(self, process: ChildProcess, ended: asyncio.Event) -> None:
+        """Its output has ended."""
+        ended.set()
+        self._probe_stopped.set()
+        self._registers_stopped.set()
+        if process is self._process and self._began and not self._closed:
+            why = self._last_words or process.how_it_ended()
+            self._on_trouble(f"the process that polls the nodes ended ({why}) and is started again")
+            self._restarting = asyncio.get_running_loop().create_task(self._restart(), name="observer restarts")
+
+    async def _restart(self) -> None:
+        self._let_go()
+        self._last_words = ""
+        while True:
+            await asyncio.sleep(max(0.0, self._spawned + RESTART_S - time.monotonic()))
+            try:
+                self._spawn()
+                break
+            except ClusterError as error:
+                self._on_trouble(str(error))
+        self._send(BookWrites(self._booking))
+        if self._probing:
+            self._send(StartProbe())
+        # Registers are not started again: the new process would repeat values that the old one wrote.
+
+    async def stop(self) -> None:
+        """End the process; no callback comes after it."""
+        self._closed = True
+        if self._restarting is not None:
+            self._restarting.cancel()
+            await asyncio.gather(self._restarting, return_exceptions=True)
+        process, pipe, ended = self._process, self._pipe, self._ended
+        if process is not None and pipe is not None and ended is not None:
+            pipe.stop_sending()
+            process.close_input()
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(ENDS_WITHIN_S):
+                    await ended.wait()
+        self._let_go()
+
+    def _let_go(self) -> None:
+        process, self._process = self._process, None
+        pipe, self._pipe = self._pipe, None
+        if pipe is not None:
+            pipe.close()
+        if process is not None:
+            process.end(0.0)
+
+    @property
+    def pid(self) -> int | None:
+        """Of its process, None while there is none."""
+        return None if self._process is None else self._process.pid
+
+    # -- calm or alert
+
+    def sign(self, reason: str) -> None:
+        """Make the watch alert, because something is or will be wrong."""
+        self._send(BeAlert(reason))
+
+    def alert_seconds(self) -> float:
+        """For how long the watch has been alert so far, in seconds."""
+        return self._alert_s + (self._clock() - self._alert_since if self.alert else 0.0)
+
+    def _on_mode_changed(self, alert: bool, at: float, reason: str) -> None:
+        if alert and not self.alert:
+            self._alert_since = at
+        elif self.alert and not alert:
+            self._alert_s += max(0.0, at - self._alert_since)
+        self.alert = alert
+        self._on_mode(alert, at, reason)
+
+    def scrape_all(self) -> None:
+        """Ask each node for its metrics now."""
+        self._send(ScrapeAll())
+
+    # -- the probe
+
+    def start_probe(self) -> None:
+        """Start to fill gaps between writes."""
+        self._probing = True
+        self._send(StartProbe())
+
+    def book(self, booking: bool) -> None:
+        """Whether probe writes sent from now on get keys of their own and come by `ProbeObserver.ended`."""
+        if booking and not self._booking:
+            self._booking_since = self._clock()
+        self._booking = booking
+        self._send(BookWrites(booking))
+
+    async def stop_probe(self, within_s: float | None = None) -> None:
+        """Stop the probe, and wait for its writes in flight until their deadline or for ``within_s`` seconds."""
+        if not self._probing or self._pipe is None:
+            return
+        self._probing = False
+        self._probe_stopped.clear()
+        self._send(StopProbe())
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(PROBE_STOPS_WITHIN_S if within_s is None else within_s):
+                await self._probe_stopped.wait()
+
+    def is_spent_key(self, key: str) -> bool:
+        """Whether the probe wrote this key once and will not write it again."""
+        present = self._run_ids[-1] if self._run_ids else ""
+        return any(key.startswith(key_prefix(run_id)) for run_id in self._run_ids) and key != idle_key(present)
+
+    # -- registers
+
+    def start_registers(self, run_id: str) -> None:
+        """Write and read registers from now on; ``run_id`` must not have been used before."""
+        self._registers_run = run_id
+        self._send(StartRegisters(run_id))
+
+    def drop_registers(self) -> None:
+        """Ask the process to stop that, without waiting."""
+        if self._registers_run:
+            self._registers_run = ""
+            self._send(StopRegisters())
+
+    async def stop_registers(self) -> None:
+        """Stop writing and reading registers; every operation has been reported when this returns."""
+        if not self._registers_run or self._pipe is None:
+            return
+        self._registers_stopped.clear()
+        self.drop_registers()
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(REGISTERS_STOP_WITHIN_S):
+                await self._registers_stopped.wait()
+
+    def watch_return(self, node: str) -> None:
+        """That node was given back just now: be alert and, where the probe may write, see what it reads."""
+        self._send(WatchReturn(node, secrets.token_hex(4)))
+
+    def end_return(self, node: str) -> None:
+        """What it reads is known."""
+        self._send(ReturnEnded(node))
+
+    # -- messages
+
+    def _send(self, message: ToObserver) -> None:
+        if self._pipe is not None:
+            self._pipe.send(message)
+
+    def _on_message(self, message: ToProgram) -> None:
+        if self._closed:
+            return
+        writes = self._writes
+        match message:
+            case NodePolled(poll):
+                self.polls += poll.requests
+                self._on_poll(poll)
+            case NodeScraped(scrape):
+                self.scrapes += 1
+                self._on_scrape(scrape)
+            case ModeChanged(alert, at, reason):
+                self._on_mode_changed(alert, at, reason)
+            case ProbeWriteStarted(at):
+                self.probe_writes += 1
+                writes.started(at)
+            case ProbeWriteEnded(namespace, key, digest, started, ended, node, outcome):
+                if started < self._booking_since:
+                    # A late report from an earlier run: its key may have been removed since, and would seem lost.
+                    writes.passed(started, ended, outcome, node)
+                else:
+                    writes.ended(namespace, key, digest, started, ended, node, outcome)
+            case ProbeWritePassed(started, ended, outcome, node):
+                writes.passed(started, ended, outcome, node)
+            case Polling():
+                self._up.set()
+            case ProbeStopped():
+                self._probe_stopped.set()
+            case RegisterWritten(write, of_return):
+                (self._on_return if of_return else self._on_register)(write)
+            case RegisterReadBack(read, of_return):
+                (self._on_return if of_return else self._on_register)(read)
+            case RegistersStopped():
+                self._registers_stopped.set()
+            case ObserverCrashed(error):
+                self._last_words = error

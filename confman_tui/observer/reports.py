@@ -1,0 +1,136 @@
+"""Collects the observer's reports, so that they wake the program less often."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Callable
+
+from confman_tui.cluster.watch_mode import late_write_s
+from confman_tui.core.clock import Clock
+from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.observer.messages import ProbeWriteEnded, ProbeWritePassed, ProbeWriteStarted, ToProgram
+
+REPORT_WITHIN_S = 0.04
+"""How long a message without news waits for others, because each one sent wakes the program."""
+CALM_REPORT_WITHIN_S = 0.5
+"""The same while the watch is calm, for polls that show no change."""
+ACKNOWLEDGED_LATELY_S = 0.2
+"""The load's acknowledgements are recorded twenty times a second; if the last one is older than this, none are
+coming."""
+LATELY = 10
+"""How many of the last acknowledged probe writes define what counts as a late one."""
+
+
+class Outbox:
+    """Collects messages, and sends them in order."""
+
+    def __init__(self, send: Callable[..., None]) -> None:
+        """``send`` takes any number of messages."""
+        self._send = send
+        self.within_s = REPORT_WITHIN_S
+        """How long a message without news may wait, in seconds."""
+        self._waiting: list[ToProgram] = []
+        self._timer: asyncio.TimerHandle | None = None
+
+    def put(self, message: ToProgram, *, at_once: bool = False) -> None:
+        """Send a message with all waiting ones, at once or within `within_s`."""
+        self._waiting.append(message)
+        if at_once:
+            self.flush()
+        elif self._timer is None:
+            self._timer = asyncio.get_running_loop().call_later(self.within_s, self.flush)
+
+    def flush(self) -> None:
+        """Send the waiting messages."""
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+        waiting, self._waiting = self._waiting, []
+        if waiting:
+            self._send(*waiting)
+
+
+class ReportedWrites:
+    """Implements `confman_tui.workloads.probe.ProbeObserver`: reports to the program."""
+
+    def __init__(self, outbox: Outbox, load: SharedWriteTimes, clock: Clock, on_sign: Callable[[str], None]) -> None:
+        """
+        Args:
+            outbox: sends to the program.
+            load: when the load's writes were started and acknowledged.
+            clock: the program's.
+            on_sign: called when a probe write failed, or has been in flight for too long.
+        """
+        self._outbox = outbox
+        self._load = load
+        self._clock = clock
+        self._on_sign = on_sign
+        self._started = 0.0
+        self._acknowledged = 0.0
+        """The start of the latest probe write that was acknowledged."""
+        self._well = False
+        self._took: deque[float] = deque(maxlen=LATELY)
+        """How long the last acknowledged probe writes took, in seconds."""
+        self._flying: dict[float, asyncio.TimerHandle] = {}
+        """Timers that notice late probe writes, by the write's start."""
+
+    @property
+    def late_s(self) -> float:
+        """For how long a probe write may be in flight before that is a sign of trouble, in seconds."""
+        return late_write_s(max(self._took, default=None))
+
+    def last_started(self) -> float | None:
+        """When the last write of any source was started."""
+        return max(self._started, self._load.started) or None
+
+    def last_useful(self) -> float | None:
+        """As `last_started`, but the load's writes only count while some are acknowledged. Otherwise users that keep
+        trying a dead leader would keep the probe from finding the new one."""
+        flows = self._clock() - self._load.acknowledged < ACKNOWLEDGED_LATELY_S
+        return max(self._started, self._load.started if flows else 0.0) or None
+
+    def last_acknowledged_start(self) -> float:
+        """The start of the latest acknowledged write of any source; 0: there was none."""
+        return max(self._acknowledged, self._load.acknowledged_start)
+
+    def started(self, at: float) -> None:
+        """A probe write is being sent."""
+        self._started = at
+        self._outbox.put(ProbeWriteStarted(at))
+        self._flying[at] = asyncio.get_running_loop().call_later(
+            self.late_s, self._on_sign, "a probe write is without an answer"
+        )
+
+    def ended(
+        self,
+        namespace: str,
+        key: str,
+        digest: int,
+        started: float,
+        ended: float,
+        node: str,
+        outcome: WriteOutcome,
+        intended: float | None = None,
+    ) -> None:
+        """A recorded write ended. The probe has no schedule, so its writes are due when they are sent."""
+        self._report(ProbeWriteEnded(namespace, key, digest, started, ended, node, outcome))
+
+    def passed(self, started: float, ended: float, outcome: WriteOutcome, node: str) -> None:
+        """A write ended that is not recorded."""
+        self._report(ProbeWritePassed(started, ended, outcome, node))
+
+    def _report(self, write: ProbeWriteEnded | ProbeWritePassed) -> None:
+        late = self._flying.pop(write.started, None)
+        if late is not None:
+            late.cancel()
+        well = write.outcome is WriteOutcome.ACKNOWLEDGED
+        if well:
+            self._acknowledged = max(self._acknowledged, write.started)
+            self._took.append(write.ended - write.started)
+        elif write.outcome is not WriteOutcome.NOT_SENT:
+            self._on_sign("a probe write failed")
+        # an outcome like the last one is no news and can wait
+        self._outbox.put(write, at_once=well != self._well)
+        self._well = well

@@ -1,0 +1,150 @@
+"""A run's events as a file, ``events.ndjson.gz``, from which a run is replayed.
+
+The first line is a header such as ``{"confman_tui_events": 1, "started": 1795449600.25, "program": "0.9.0"}``; each
+further line is an event in the format of `confman_tui.session.event_log.event_codec`. The gzip file (RFC 1952) has
+several members of whole lines each, so that damage costs at most the rest of one member. Each second the written lines
+are flushed, so that they can be read even after the program is killed.
+"""
+
+from __future__ import annotations
+
+import os
+import threading
+import zlib
+from collections import deque
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import BinaryIO
+
+import msgspec
+
+from confman_tui import __version__
+from confman_tui.results.files.event_lines import FORMAT, GZIP, Header
+from confman_tui.results.files.output_folder import ResultsError, os_error_text
+from confman_tui.session.event_log.event_codec import EventCodec
+from confman_tui.session.events import Event
+
+FLUSH_S = 1.0
+"""Time between flushes, in seconds."""
+MEMBER_FLUSHES = 60
+"""Flushes per member of the gzip file."""
+MOST_WAITING = 200_000
+"""Most events that wait for a slow disk; further ones are dropped and counted."""
+_LEVEL = 3
+"""zlib's level: half the time of the default level for a tenth more bytes."""
+_TOGETHER = 1_000
+"""Most events that are compressed at once."""
+_CLOSE_S = 5.0
+"""Longest wait for a disk that hangs at the end, in seconds."""
+
+
+class EventsWriter:
+    """Writes the events of one run. `write` takes less than a microsecond; once a second a separate thread encodes,
+    compresses and writes the events."""
+
+    def __init__(self, path: Path, started: float = 0.0, *, on_error: Callable[[str], object] | None = None) -> None:
+        """Create the file, replacing an earlier one.
+
+        Args:
+            path: the file.
+            started: when the run began, in seconds since the epoch.
+            on_error: called once, on the writer's thread, with one sentence when the file can't be written any more.
+
+        Raises:
+            ResultsError: the file can't be created.
+        """
+        self.path = path
+        self.error = ""
+        """Why nothing more is written, as a sentence; empty while all is well."""
+        self.lost = 0
+        """Dropped events: the disk was too slow, or they could not be encoded."""
+        self._on_error = on_error
+        self._codec = EventCodec()
+        self._waiting: deque[tuple[float, Event]] = deque()
+        self._end = threading.Event()
+        header = Header(FORMAT, started, __version__)
+        try:
+            # unbuffered, so that written data survives the end of this process
+            self._file: BinaryIO = path.open("wb", buffering=0)
+        except OSError as error:
+            raise ResultsError(f"{path} can't be written: {os_error_text(error)}") from error
+        self._member = _new_member()
+        self._flushes = 0
+        self._first: bytes = msgspec.json.encode(header) + b"\n"
+        self._thread = threading.Thread(target=self._work, name="events file", daemon=True)
+        self._thread.start()
+
+    def write(self, at: float, event: Event) -> None:
+        """Record an event emitted at ``at``. From any thread, but one at a time; never fails."""
+        if self.error or self._end.is_set() or len(self._waiting) >= MOST_WAITING:
+            self.lost += 1
+            return
+        self._waiting.append((at, event))
+
+    def close(self) -> None:
+        """Write the waiting events and close the file. Waits while there is progress, and at most 5 s for a disk that
+        hangs."""
+        self._end.set()
+        left = -1
+        while self._thread.is_alive() and left != (left := len(self._waiting)):
+            self._thread.join(_CLOSE_S)
+
+    def _work(self) -> None:
+        ended = False
+        while not ended:
+            ended = self._end.wait(FLUSH_S)
+            while not self.error:
+                last = ended and len(self._waiting) <= _TOGETHER
+                try:
+                    self._flush(last)
+                except OSError as error:
+                    self._fail(error)
+                if last or len(self._waiting) < _TOGETHER:
+                    break
+        try:
+            self._file.close()
+        except OSError as error:
+            self._fail(error)
+
+    def _flush(self, ended: bool) -> None:
+        plain = self._first + b"".join(self._lines())
+        self._first = b""
+        if not plain and not ended:
+            return
+        packed = self._member.compress(plain)
+        self._flushes += 1
+        if ended or self._flushes >= MEMBER_FLUSHES:
+            packed += self._member.flush(zlib.Z_FINISH)
+            self._member, self._flushes = _new_member(), 0
+        else:
+            packed += self._member.flush(zlib.Z_SYNC_FLUSH)
+        _write_all(self._file, packed)
+        if ended:
+            os.fsync(self._file.fileno())
+
+    def _lines(self) -> Iterator[bytes]:
+        for _ in range(min(len(self._waiting), _TOGETHER)):
+            at, event = self._waiting.popleft()
+            try:
+                yield self._codec.encode(at, event)
+            except (TypeError, ValueError):
+                self.lost += 1
+                continue
+            yield b"\n"
+
+    def _fail(self, error: OSError) -> None:
+        if self.error:
+            return
+        self.error = f"{self.path} can't be written: {os_error_text(error)}"
+        if self._on_error is not None:
+            self._on_error(self.error)
+
+
+def _new_member() -> zlib._Compress:
+    return zlib.compressobj(_LEVEL, zlib.DEFLATED, GZIP)
+
+
+def _write_all(file: BinaryIO, data: bytes) -> None:
+    rest = memoryview(data)
+    while rest:
+        rest = rest[file.write(rest) :]

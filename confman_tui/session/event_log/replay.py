@@ -1,0 +1,209 @@
+"""Replays a recorded run as a source of events, in place of a session.
+
+`RecordedEvents` has the lines of a run's ``events.ndjson.gz`` and decodes them on demand. `ReplayClock` is the time
+shown on the screen. `ReplaySession` returns the events that are due at that time, and refuses all commands that would
+affect a cluster. `confman_tui.tui.replay.app.ReplayApp` is the screen. The live screen starts a replay as a separate
+program (`confman-tui replay ID`), so that it neither affects the session nor takes CPU from the load.
+"""
+
+from __future__ import annotations
+
+from array import array
+from bisect import bisect_right
+from collections.abc import Iterator
+from pathlib import Path
+
+from confman_tui.cluster.elections import FaultKind
+from confman_tui.core.clock import Clock, now
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.injector import FaultPlan
+from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.session.event_log.event_codec import EventLineError
+from confman_tui.session.event_log.event_reader import EventLine, EventsReader
+from confman_tui.session.events import Event, Level, NoticeGiven, Sink
+
+SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)
+"""Seconds of the recording per second."""
+REFUSED = "This is a replay: there is no cluster here to do that to."
+LONGEST_IDLE_S = 86_400.0
+"""A period of this length without any event means that a time is damaged."""
+
+
+class RecordedEvents:
+    """The events of a run. Lines are read once and decoded on demand, because most are needed only briefly."""
+
+    def __init__(self, path: Path) -> None:
+        """Read the file.
+
+        Raises:
+            ResultsError: it can't be read, or holds no event.
+        """
+        self._reader = EventsReader(path)
+        self._lines: list[EventLine] = []
+        self._times = array("d")
+        for line in self._reader.lines():
+            if self._times and line.at - self._times[-1] > LONGEST_IDLE_S:
+                self._reader.damaged += 1
+                continue
+            self._lines.append(line)
+            self._times.append(line.at)
+        if not self._lines:
+            raise ResultsError(f"{path} holds no event")
+        self.end = self._times[-1]
+        """The time of the last event, in seconds since the epoch."""
+        self.start = min(max(self._times[0], self._reader.started), self.end)
+        """When the run began; earlier events describe the state at that moment."""
+        self._failed: set[int] = set()
+
+    def __len__(self) -> int:
+        return len(self._lines)
+
+    @property
+    def seconds(self) -> float:
+        """Its length in seconds."""
+        return self.end - self.start
+
+    @property
+    def remark(self) -> str:
+        """What was left out, as a sentence; empty if nothing was. Complete once all events were decoded."""
+        return self._reader.remark
+
+    def count_until(self, at: float) -> int:
+        """The number of events up to and including this time."""
+        return bisect_right(self._times, at)
+
+    def events(self, first: int, stop: int) -> Iterator[tuple[float, Event]]:
+        """(time, event) of these events, by their numbers from 0; unreadable ones are left out."""
+        for _, at, event in self.numbered(first, stop):
+            yield at, event
+
+    def numbered(self, first: int, stop: int) -> Iterator[tuple[int, float, Event]]:
+        """The same with each event's number."""
+        for number in range(first, min(stop, len(self._lines))):
+            if number in self._failed:
+                continue
+            line = self._lines[number]
+            try:
+                yield number, line.at, self._reader.codec.decode(line.name, line.fields)
+            except EventLineError as error:
+                self.leave_out(number, error)
+
+    def leave_out(self, number: int, error: ValueError) -> None:
+        """Leave out an event from now on that is unreadable or makes no sense, and count it."""
+        if number not in self._failed:
+            self._failed.add(number)
+            self._reader.count(error)
+
+
+class ReplayClock:
+    """The recording's time that is shown now. Stops at the recording's end."""
+
+    def __init__(self, start: float, end: float, real: Clock = now) -> None:
+        """``real``: the real clock, in seconds."""
+        self.start, self.end = start, end
+        self._real = real
+        self._anchor = (real(), start)
+        self._speed = 1.0
+        self._paused = False
+
+    def __call__(self) -> float:
+        since, position = self._anchor
+        if self._paused:
+            return position
+        return min(self.end, position + (self._real() - since) * self._speed)
+
+    @property
+    def position(self) -> float:
+        """Seconds from the recording's start."""
+        return self() - self.start
+
+    @property
+    def speed(self) -> float:
+        """The speed: seconds of the recording per second."""
+        return self._speed
+
+    @property
+    def paused(self) -> bool:
+        """Whether the user paused it."""
+        return self._paused
+
+    @property
+    def ended(self) -> bool:
+        """Whether it has reached the end."""
+        return self() >= self.end
+
+    def seek(self, at: float) -> None:
+        """Go to this moment, or to the start or the end if it lies outside."""
+        self._anchor = (self._real(), min(max(at, self.start), self.end))
+
+    def pause(self, paused: bool = True) -> None:
+        """Pause or continue."""
+        self.seek(self())
+        self._paused = paused
+
+    def change_speed(self, step: int) -> bool:
+        """Change to the next of `SPEEDS`, up for 1 and down for -1; False if there is none."""
+        place = SPEEDS.index(self._speed) + step
+        if not 0 <= place < len(SPEEDS):
+            return False
+        self.seek(self())
+        self._speed = SPEEDS[place]
+        return True
+
+
+class ReplaySession:
+    """Implements `confman_tui.session.commands.SessionCommands` without a session: `due` returns the recorded events,
+    and each command that would affect a cluster is answered with a notice."""
+
+    def __init__(self, recording: RecordedEvents, clock: ReplayClock) -> None:
+        self.recording = recording
+        self.clock = clock
+        self._given = 0
+        """Number of events returned by `due` or skipped by `seek`."""
+        self._sink: Sink | None = None
+
+    def due(self) -> Iterator[tuple[float, Event]]:
+        """(time, event) of the events that the clock has reached since the last call."""
+        first, self._given = self._given, max(self._given, self.recording.count_until(self.clock()))
+        return self.recording.events(first, self._given)
+
+    def seek(self, at: float) -> int:
+        """Go to this moment: only later events are due from now on. Returns the number of earlier ones."""
+        self.clock.seek(at)
+        self._given = self.recording.count_until(self.clock())
+        return self._given
+
+    def _refuse(self, *_: object, **__: object) -> None:
+        if self._sink is not None:
+            self._sink(NoticeGiven(Level.WARNING, REFUSED, self.clock()))
+
+    # -- commands of the screen
+
+    run_scenarios = stop = choose_tier = override = change_rate = vary = sweep = put_back = _refuse
+    seed_after_all = remove_leftovers = retry = start_demo = cause_fault = revive = drill = _refuse
+
+    def start(self, sink: Sink) -> None:
+        """Only notices go to ``sink``; the app takes events by `due`."""
+        self._sink = sink
+
+    def note_screen_lag(self, seconds: float) -> None:
+        """Ignored: nothing is measured."""
+
+    def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
+        """Refused.
+
+        Raises:
+            FaultRefusedError: always.
+        """
+        raise FaultRefusedError(REFUSED)
+
+    def quit(self) -> None:
+        """Nothing runs."""
+
+    def leave_behind(self) -> str:
+        """Empty: there is nothing to leave behind."""
+        return ""
+
+    def join(self, timeout_s: float) -> bool:
+        """Returns at once: there is nothing to wait for."""
+        return True

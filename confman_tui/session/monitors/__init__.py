@@ -1,0 +1,1 @@
+"""Turn what is observed of the cluster and this machine into events."""

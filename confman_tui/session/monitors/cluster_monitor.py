@@ -1,0 +1,351 @@
+"""Watches one cluster, and turns polls, changes of the view and the stream of writes into events.
+
+It connects the cluster package (polls, facts, writes) with the front ends, the engine's targets and the election meter.
+Used on the event loop that starts it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Protocol
+
+from confman_tui.checks.durability.ledger import WriteBook, WriteLedger
+from confman_tui.clients.api import NotConfmanError
+from confman_tui.clients.metrics.activity import NodeScrape
+from confman_tui.clients.node_names import short_names
+from confman_tui.cluster.downtime.gaps import Drained
+from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.metrics.history import MetricsHistory
+from confman_tui.cluster.states import STATE_WORDS, ClusterView, Fact, NodeState, Poll, PollKind
+from confman_tui.cluster.view import ViewMachine
+from confman_tui.cluster.watch_mode import WatchUse
+from confman_tui.core.clock import Clock, now
+from confman_tui.core.errors import ClusterError
+from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.history.register import Operation
+from confman_tui.observer.client import Observer
+from confman_tui.observer.messages import ObserverOptions
+from confman_tui.session.events import (
+    ClusterChanged,
+    FactObserved,
+    Level,
+    MetricsScraped,
+    NoticeGiven,
+    Sink,
+    WatchModeChanged,
+    WindowClosed,
+    WritesAcknowledged,
+)
+from confman_tui.systems import SYSTEMS
+
+DRAIN_S = 0.2
+"""Seconds between two drains of the stream of writes while the watch is alert or there is no run."""
+CALM_DRAIN_S = 0.5
+"""The same in a calm run, where each wake-up of this loop holds up a request."""
+GAUGE_S = 1.0
+"""Seconds between two events about an unchanged view, whose latencies always change."""
+ALERT_WITHIN_S = 0.3
+"""Longest delay of a fault while the watch becomes alert, so that the moment before it is known precisely."""
+LAG_S, CALM_LAG_S = 0.25, 0.5
+"""Interval of the timer that measures this loop's lag; in a calm run it is `CALM_DRAIN_S`."""
+
+
+class ChangeListener(Protocol):
+    """Gets changes of the cluster before the front ends do. Called on the monitor's loop; must return at once."""
+
+    def on_view(self, view: ClusterView) -> None:
+        """A poll ended, with this view as the result."""
+
+    def on_fact(self, fact: Fact) -> None:
+        """The cluster changed."""
+
+    def on_poll(self, poll: Poll) -> None:
+        """A poll ended, and all its changes were reported."""
+
+    def on_writes(self, drained: Drained) -> None:
+        """The stream of writes was drained, which happens several times a second."""
+
+
+class Monitor:
+    """Polls the nodes and probes writes from `start` to `stop`."""
+
+    listener: ChangeListener
+    """Set before `start`."""
+    booking = False
+    """Whether the probe's writes have their own keys and are recorded."""
+    open_window: WriteWindow | None = None
+    """The present period without writes, if there is one."""
+    loop_lag_s = 0.0
+    """The last delay of this loop's timer, in seconds."""
+    windows: list[WriteWindow]
+    """Periods without writes that ended since the last run began."""
+    metrics: MetricsHistory
+    """The nodes' own metrics, if they have any."""
+    on_register: Callable[[Operation], None]
+    """Called with each finished operation on a register; must return at once."""
+    on_return: Callable[[Operation], None]
+    """The same for operations that check whether a returned node has caught up."""
+    _worst_lag_s = 0.0
+    _stood_still = (0.0, 0.0)
+    """From when to when this process last did not run for a noticeable time."""
+    _view_emitted_at = 0.0
+    _loop: asyncio.AbstractEventLoop | None = None
+    _untrusted: dict[str, str]
+    """Nodes whose certificate is not accepted, with the reason."""
+    _lacking = ""
+    """What this machine lacks, so that it can't poll the nodes; empty once a poll was sent again."""
+    _alerted: asyncio.Event
+    """Set when the watch becomes alert, so that the stream of writes is drained more often."""
+
+    def __init__(
+        self,
+        options: ObserverOptions,
+        emit: Sink,
+        on_view: Callable[[ClusterView], None],
+        clock: Clock = now,
+    ) -> None:
+        """
+        Args:
+            options: which nodes are watched, and how.
+            emit: takes the events.
+            on_view: gets the view after each poll, before anybody else.
+            clock: the clock for all times.
+        """
+        self.nodes = options.nodes
+        self.names = short_names(self.nodes)
+        self.facts = SYSTEMS[options.access.system].facts
+        self.windows = []
+        self._emit, self._on_view = emit, on_view
+        self._clock = clock
+        self.machine = ViewMachine(self.nodes)
+        write_times = SharedWriteTimes()
+        self.book = WriteBook(write_times, self._on_load_trouble)
+        self.pace = options.pace
+        self.metrics = MetricsHistory()
+        self.observer = Observer(
+            options,
+            self.book,
+            write_times,
+            self._on_poll,
+            on_trouble=self._on_observer_trouble,
+            on_mode=self._on_mode,
+            clock=clock,
+            on_register=self._on_register,
+            on_return=lambda operation: self.on_return(operation),
+            on_scrape=self._on_scrape,
+        )
+        self.on_register = self.on_return = lambda operation: None
+        self._untrusted = {}
+        self._tasks: list[asyncio.Task[None]] = []
+        self._changed = asyncio.Event()
+        self._alerted = asyncio.Event()
+
+    # -- life
+
+    async def start(self) -> None:
+        """Begin to poll. The probe begins with `Observer.start_probe`, when writing is allowed to.
+
+        Raises:
+            ClusterError: the process that polls can't be started.
+        """
+        self._loop = asyncio.get_running_loop()
+        await self.observer.start()
+        self._tasks = [
+            asyncio.create_task(self._drain_forever(), name="drain"),
+            asyncio.create_task(self._measure_lag(), name="lag"),
+        ]
+
+    async def stop(self) -> None:
+        """End everything and close the connections."""
+        for task in self._tasks:
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)
+        self._tasks = []
+        await self.observer.stop()
+
+    # -- how closely it watches
+
+    async def watch_closely(self, reason: str) -> None:
+        """Make the watch alert before a fault; returns once it has polled each node while alert, or after 0.3 s."""
+        before = self.observer.polls
+        self.observer.sign(reason)
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(ALERT_WITHIN_S):
+                while not (self.observer.alert and self.observer.polls >= before + len(self.nodes)):
+                    self._changed.clear()
+                    await self._changed.wait()
+
+    def _on_load_trouble(self, reason: str) -> None:
+        # On the load's thread. The loop may be gone if the user left at once.
+        loop = self._loop
+        if loop is not None:
+            with contextlib.suppress(RuntimeError):
+                loop.call_soon_threadsafe(self.observer.sign, reason)
+
+    def _on_observer_trouble(self, text: str) -> None:
+        self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+
+    def _on_mode(self, alert: bool, at: float, reason: str) -> None:
+        if alert:
+            self._alerted.set()
+        self._emit(WatchModeChanged(alert, at, reason, self.pace))
+
+    def _on_scrape(self, scrape: NodeScrape) -> None:
+        self.metrics.add(scrape)
+        self._emit(MetricsScraped(scrape))
+
+    def watch_use(self) -> WatchUse:
+        """The watch's intervals, and the load that it has put on the cluster so far."""
+        observer = self.observer
+        return WatchUse(self.pace, observer.polls, observer.probe_writes, observer.alert_seconds(), observer.scrapes)
+
+    # -- what is known
+
+    @property
+    def view(self) -> ClusterView:
+        """The present view of the cluster."""
+        return self.machine.view(self._clock())
+
+    def live(self) -> tuple[str, ...]:
+        """Nodes that answer, or all if none does, so that a revival is noticed."""
+        return self.answering() or self.nodes
+
+    def answering(self) -> tuple[str, ...]:
+        """Nodes whose last answer was valid. Any thread."""
+        return self.view.answering
+
+    def describe(self) -> str:
+        """The cluster's state in one line, for a user who waits for a leader."""
+        view = self.view
+        parts = []
+        for node in view.nodes:
+            word = STATE_WORDS[node.state]
+            parts.append(f"{self.names[node.node]} {word}{' (' + node.detail + ')' if node.detail else ''}")
+        term = f"term {view.term}; " if view.term is not None else ""
+        stranger = f"; leader {view.stranger} is not among --nodes" if view.stranger is not None else ""
+        lacking = f"{self._lacking}; " if self._lacking else ""
+        slow = "; --poll-timeout gives slow nodes more time" * all(one.state is NodeState.SILENT for one in view.nodes)
+        return f"{lacking}{term}{', '.join(parts)}{stranger}{slow}"
+
+    async def wait_for(self, condition: Callable[[ClusterView], bool], deadline_s: float) -> bool:
+        """Wait until the view fulfils a condition; False if it does not within the deadline."""
+        try:
+            async with asyncio.timeout(deadline_s):
+                while not condition(self.view):
+                    self._changed.clear()
+                    await self._changed.wait()
+        except TimeoutError:
+            return condition(self.view)
+        return True
+
+    @property
+    def alert(self) -> bool:
+        """Whether the nodes are polled often, because something was wrong."""
+        return self.observer.alert
+
+    async def wait_until_calm(self, deadline_s: float, stopped: Callable[[], bool]) -> None:
+        """Wait until the watch is calm, at most until the deadline or a stop."""
+        await self.wait_for(lambda view: not self.alert or stopped(), deadline_s)
+
+    async def wait_all_polled(self, deadline_s: float) -> None:
+        """Wait until each node was polled once, or the deadline has passed."""
+        await self.wait_for(lambda view: all(node.state is not NodeState.UNKNOWN for node in view.nodes), deadline_s)
+
+    def refuse_foreign(self) -> None:
+        """Raise ClusterError if a node's certificate is not accepted, or if its answers are not Confman's."""
+        for url, why in self._untrusted.items():
+            raise ClusterError(f"no connection to {url}: {why}")
+        for node in self.view.nodes:
+            if node.state is NodeState.NOT_CONFMAN:
+                raise NotConfmanError(f"{node.node} is not a {self.facts.title} node: it {node.detail}")
+
+    def start_booking(self) -> None:
+        """Start to record writes, the probe's included, because a run begins whose writes will be verified."""
+        self.windows = []
+        self._book(True)
+        self.observer.scrape_all()
+
+    def stop_booking(self) -> WriteLedger:
+        """End the recording, and return the writes since `start_booking`. The probe continues, but overwrites a single
+        key, since its writes are not verified any more."""
+        return self._book(False)
+
+    def _book(self, booking: bool) -> WriteLedger:
+        self.booking = booking
+        self.observer.book(booking)
+        return self.book.hand_over_ledger()
+
+    # -- what comes in
+
+    def _on_register(self, operation: Operation) -> None:
+        self.on_register(operation)
+        self.on_return(operation)
+
+    def _on_poll(self, poll: Poll) -> None:
+        lacking, self._lacking = self._lacking, poll.detail if poll.kind is PollKind.NOT_SENT else ""
+        if self._lacking:
+            if self._lacking != lacking:
+                self._on_observer_trouble(f"the nodes can't be polled; {self._lacking}")
+            return
+        if poll.kind is PollKind.UNTRUSTED:
+            self._untrusted[poll.node] = poll.detail
+        elif self._untrusted:
+            self._untrusted.pop(poll.node, None)
+        facts = self.machine.apply(poll)
+        self.book.stream.evidence.polled(poll.sent, poll.answered, poll.node, poll.role == "leader")
+        view = self.view
+        # The engine's targets come first: writers must move before the change is shown.
+        self._on_view(view)
+        self.listener.on_view(view)
+        for fact in facts:
+            self._emit(FactObserved(fact))
+            self.listener.on_fact(fact)
+        self.listener.on_poll(poll)
+        if self.machine.changed or view.at - self._view_emitted_at >= GAUGE_S:
+            self._view_emitted_at = view.at
+            self._emit(ClusterChanged(view, self.loop_lag_s, news=self.machine.changed))
+        self._changed.set()
+
+    def drain(self) -> None:
+        """Drain the stream of writes and emit the results."""
+        drained = self.book.drain(self._clock())
+        was_open = self.open_window
+        self.open_window = drained.open_window
+        if drained.counts or drained.open_window is not None or was_open is not None:
+            self._emit(WritesAcknowledged(drained.counts, drained.at, drained.open_window))
+        for window in drained.closed:
+            self.windows.append(window)
+            still_s = min(self._stood_still[1], window.end or drained.at) - max(self._stood_still[0], window.start)
+            self._emit(WindowClosed(replace(window, stood_still_s=max(still_s, 0.0))))
+        self.listener.on_writes(drained)
+
+    def _is_calm_run(self) -> bool:
+        """Whether a run is in progress without any trouble."""
+        return self.booking and not self.observer.alert and self.open_window is None
+
+    async def _drain_forever(self) -> None:
+        while True:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(CALM_DRAIN_S if self._is_calm_run() else DRAIN_S):
+                    await self._alerted.wait()
+                    self._alerted.clear()
+            self.drain()
+
+    async def _measure_lag(self) -> None:
+        loop = asyncio.get_running_loop()
+        while True:
+            wait_s = CALM_LAG_S if self._is_calm_run() else LAG_S
+            due = loop.time() + wait_s
+            await asyncio.sleep(wait_s)
+            self.loop_lag_s = max(0.0, loop.time() - due)
+            self._worst_lag_s = max(self._worst_lag_s, self.loop_lag_s)
+            if self.loop_lag_s > LAG_S:
+                self._stood_still = (self._clock() - self.loop_lag_s, self._clock())
+
+    def take_loop_lag(self) -> float:
+        """The greatest delay of this loop's timer since the last call, in seconds."""
+        worst, self._worst_lag_s = self._worst_lag_s, 0.0
+        return worst

@@ -1,0 +1,83 @@
+"""What strained the nodes around a spurious election, according to their metrics: slow heartbeat rounds, slow flushes
+to the disk, a snapshot. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from math import isinf
+
+from confman_tui.clients.metrics.activity import Durations
+from confman_tui.cluster.election_cause import LOOK_BACK_S
+from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
+
+GIVEN_UP_S = 15.0
+"""Metrics that are missing this long after an election won't come: three scrapes of a calm watch."""
+
+
+class ElectionStrain:
+    """Adds to the evidence of spurious elections. The metrics of that time may come after the election's figures."""
+
+    def __init__(self, metrics: MetricsHistory) -> None:
+        self._metrics = metrics
+        self._waiting: dict[float, Election] = {}
+        """The elections for which the old leader's metrics are still missing, by origin."""
+
+    def explained(self, election: Election) -> Election:
+        """The same election, with what strained the old and the new leader if it is spurious and this is already
+        known."""
+        if election.cause is not ElectionCause.SPURIOUS or election.old_leader is None:
+            return election
+        self._waiting.pop(election.origin, None)
+        known_until = self._metrics.known_until(election.old_leader)
+        if known_until is None or known_until < _stood(election):
+            self._waiting[election.origin] = election
+            return election
+        # one that was elected again is the old leader, and named once
+        names = {election.new_leader: "the new one", election.old_leader: "the old leader"}
+        found = [
+            words
+            for node in dict.fromkeys((election.old_leader, election.new_leader))
+            if node is not None and (words := self._words(node, names[node], _stood(election)))
+        ]
+        return replace(election, evidence="; ".join([election.evidence, *found]))
+
+    def late(self, now: float) -> tuple[Election, ...]:
+        """The elections that could not be explained before now, as `explained` returns them."""
+        ready = []
+        for election in tuple(self._waiting.values()):
+            if now - _stood(election) > GIVEN_UP_S:
+                del self._waiting[election.origin]
+            elif (whole := self.explained(election)) != election:
+                ready.append(whole)
+        return tuple(ready)
+
+    def _words(self, node: str, name: str, stood: float) -> str:
+        """``on the old leader a heartbeat round took 500 to 812 ms, in the 6 s around it``; empty without strain."""
+        strain = self._metrics.strain(node, stood - LOOK_BACK_S, stood)
+        span = self._metrics.activity(node, stood - LOOK_BACK_S, stood)
+        if strain is None or span is None:
+            return ""
+        # a round that the leader gave up is in no histogram of rounds, but the answer that it waited for is in its own
+        late = span.appends if span.appends.slowest_over_ms >= SLOW_MS else None
+        parts = [
+            *(_slow_words("a heartbeat round", strain.slow_heartbeats)),
+            *(_slow_words("a follower's answer to a heartbeat", late)),
+            *(_slow_words("a flush to the disk", strain.slow_flushes)),
+            *(["a snapshot was taken"] if strain.snapshot_bytes else []),
+        ]
+        return f"on {name} {' and '.join(parts)}, in the {span.until - span.since:.0f} s around it" if parts else ""
+
+
+def _slow_words(what: str, slow: Durations | None) -> list[str]:
+    if slow is None:
+        return []
+    low, high = round(slow.slowest_over_ms), slow.slowest_at_most_ms
+    if isinf(high):
+        return [f"{what} took more than {low:,} ms"]
+    return [f"{what} took {low:,} ms" if low == round(high) else f"{what} took {low:,} to {high:,.0f} ms"]
+
+
+def _stood(election: Election) -> float:
+    """When a higher term was first seen."""
+    return election.origin + (election.term_s or 0.0)

@@ -1,0 +1,1 @@
+"""What a session runs: scenarios, series, drills and fault schedules."""

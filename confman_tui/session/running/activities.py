@@ -1,0 +1,199 @@
+"""Runs one activity of the session at a time, from a command to its end. Requested scenarios wait for their turn.
+
+Used on the session's loop. `confman_tui.session.session_thread` passes on the commands.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
+
+from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.cluster.elections import FaultKind
+from confman_tui.core.clock import now
+from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError
+from confman_tui.core.lacking import reason_of
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.session.events import (
+    ConfirmationNeeded,
+    DeferredRunDropped,
+    Level,
+    NoticeGiven,
+    Phase,
+    PhaseChanged,
+    RunDeferred,
+    Sink,
+)
+from confman_tui.session.running.series import run_series
+from confman_tui.session.session import Session
+from confman_tui.settings.volume import UnconfirmedVolumeError, Volume
+
+BY_PERSON = "you"
+"""The name, in events, of the user who caused a fault by a key."""
+
+
+@dataclass(frozen=True, slots=True)
+class Activity:
+    """Work that a command starts in the session."""
+
+    name: str
+    work: Callable[[Session], Coroutine[Any, Any, object]]
+    preparing: bool = False
+    """Whether it prepares the data."""
+
+
+def _running(names: tuple[str, ...]) -> Activity:
+    """Run these scenarios in turn."""
+    return Activity(names[0] if len(names) == 1 else "the series", partial(run_series, names=names))
+
+
+class Activities:
+    """Runs activities, and short commands beside them. Errors become notices; a defect is kept in `crash`."""
+
+    def __init__(self, session: Session, sink: Sink) -> None:
+        self.crash: BaseException | None = None
+        """A defect of this program that ended an activity."""
+        self._session = session
+        self._sink = sink
+        self._latest: Activity | None = None
+        """The present or last activity."""
+        self._task: asyncio.Task[object] | None = None
+        """The task of that activity."""
+        self._waiting: tuple[str, ...] = ()
+        """The scenarios that begin when the present activity has ended."""
+        self._instead: Activity | None = None
+        """The activity that begins once the present one, which was stopped for it, has ended."""
+        self._faults: set[asyncio.Task[None]] = set()
+        """Faults that are about to be caused."""
+
+    @property
+    def busy(self) -> bool:
+        """Whether an activity is in progress."""
+        return self._task is not None and not self._task.done()
+
+    def begin(self, activity: Activity) -> None:
+        """Start an activity. While another is in progress, it is refused with a notice."""
+        if self.busy:
+            assert self._latest is not None
+            self._notice(f"{self._latest.name} is still in progress: stop it first", Level.WARNING)
+            return
+        self._latest = activity
+        self._task = asyncio.create_task(activity.work(self._session), name=activity.name)
+        self._task.add_done_callback(self._on_end)
+
+    def run(self, names: tuple[str, ...]) -> None:
+        """Run scenarios in turn. While an activity is in progress, those that don't wait yet join the waiting ones."""
+        if not self.busy:
+            self.begin(_running(names))
+            return
+        assert self._latest is not None
+        self._waiting += tuple(name for name in names if name not in self._waiting)
+        self._sink(RunDeferred(self._waiting, now(), "" if self._latest.preparing else self._latest.name))
+
+    def begin_instead_of_opening(self, activity: Activity) -> None:
+        """Start an activity; the search for a cluster is stopped for it."""
+        if not self.busy or self._session.is_open:
+            self.begin(activity)
+            return
+        self._instead = activity
+        self._session.stop()
+
+    def _on_end(self, task: asyncio.Task[object]) -> None:
+        """Report an error, or begin the scenarios that wait."""
+        error = None if task.cancelled() else task.exception()
+        instead, self._instead = self._instead, None
+        if instead is not None and not self._session.interrupted and not self._session.is_open:
+            self.begin(instead)
+            return
+        if error is not None:
+            self._report_error(error)
+        if not self._waiting:
+            return
+        if task.cancelled() or error is not None:
+            assert self._latest is not None
+            self._drop_waiting("the data is not there" if self._latest.preparing else f"{self._latest.name} failed")
+        else:
+            waiting, self._waiting = self._waiting, ()
+            self.begin(_running(waiting))
+
+    def stop(self) -> None:
+        """Stop the present activity, and drop the scenarios that wait. If they wait for the data, its preparation goes
+        on, until the next stop."""
+        if not self.busy:
+            self._notice("there is nothing to stop")
+            return
+        assert self._latest is not None
+        if not (self._waiting and self._latest.preparing):
+            self._session.stop()
+        if self._waiting:
+            self._drop_waiting("stopped")
+
+    def _drop_waiting(self, why: str) -> None:
+        waiting, self._waiting = self._waiting, ()
+        self._sink(DeferredRunDropped(waiting, now(), why))
+
+    def seed_after_all(self, volume: Volume) -> None:
+        """Begin the activity again that was refused because it seeds as much as this."""
+        self._session.confirmed_bytes = volume.size
+        if self._latest is not None:
+            self.begin(self._latest)
+
+    async def end(self, within_s: float) -> None:
+        """End the session's work, and wait up to ``within_s`` seconds for the present activity."""
+        self._waiting, self._instead = (), None
+        self._session.interrupt()
+        if self._task is not None:
+            await asyncio.wait({self._task}, timeout=within_s)
+            self._task.cancel()
+
+    # -- short commands
+
+    def do_at_once(self, work: Callable[[Session], object]) -> None:
+        """Run a short command beside the present activity."""
+        try:
+            work(self._session)
+        except (FaultRefusedError, ConfmanTuiError) as error:
+            self._notice(str(error), Level.WARNING)
+        except Exception as error:
+            self._report_defect(error)
+
+    def cause_fault(self, kind: FaultKind, node: str) -> None:
+        """Cause a fault in a separate task, since the watch has to become alert first."""
+        task = asyncio.create_task(self._cause_fault(kind, node), name=f"{kind} {node}")
+        self._faults.add(task)
+        task.add_done_callback(self._faults.discard)
+
+    async def _cause_fault(self, kind: FaultKind, node: str) -> None:
+        try:
+            await self._session.cluster.incidents.cause_fault(kind, node, by=BY_PERSON)
+        except (FaultRefusedError, ConfmanTuiError) as error:
+            self._notice(str(error), Level.WARNING)
+
+    # -- what went wrong
+
+    def _report_error(self, error: BaseException) -> None:
+        session = self._session
+        if isinstance(error, StoppedError):
+            error = ClusterError("stopped while looking for the cluster")
+        if isinstance(error, UnconfirmedVolumeError):
+            self._sink(ConfirmationNeeded(error.volume, now()))
+        elif isinstance(error, ConfmanTuiError):
+            if not session.is_open:
+                self._sink(PhaseChanged(Phase.OFFLINE, now(), str(error)))
+                return
+            # A failed preparation can be requested again, and wrong usage was reported: neither affects the exit code.
+            missed = self._latest is not None and not self._latest.preparing and error.exit_code != EXIT_USAGE
+            self._notice(str(error), Level.ERROR, error.exit_code if missed else 0)
+        else:
+            self._report_defect(error)
+        session.rest()
+
+    def _report_defect(self, error: BaseException) -> None:
+        self.crash = self.crash or error
+        self._notice(reason_of(error).text, Level.ERROR)
+
+    def _notice(self, text: str, level: Level = Level.INFO, calls_for: int = 0) -> None:
+        self._sink(NoticeGiven(level, text, now(), calls_for))

@@ -1,0 +1,94 @@
+"""Turns ``--faults`` into the schedule of a run, by its length and cluster, and refuses impossible faults and
+commands."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+
+from confman_tui.clients.addresses import host_of, port_of
+from confman_tui.core.errors import UsageError
+from confman_tui.faults.local_process import hidden_secrets
+from confman_tui.session.target.finding import nodes_of
+from confman_tui.settings import Settings
+from confman_tui.settings.fault_means import FaultMeans, Target
+from confman_tui.settings.fault_schedule import RandomFaults, Schedule, ScheduleError, check, draw, parse, written
+from confman_tui.settings.scenarios import by_name
+from confman_tui.settings.setting import DRILL
+
+
+def check_faults(settings: Settings) -> None:
+    """Check the commands for faults and the schedule before anything is started, as far as possible: on the screen, any
+    run may follow.
+
+    Raises:
+        UsageError: names the wrong command or step, or the commands that nobody has agreed to.
+    """
+    nodes, means = settings.demo_nodes, FaultMeans.of(vars(settings))
+    if not settings.demo:
+        urls = nodes_of(settings)
+        nodes = len(urls)
+        _check_commands(settings, means, urls)
+    if settings.faults is None:
+        return
+    lengths: list[float | None] = [None]
+    if settings.headless:
+        steps = bool(settings.user_steps or settings.payload_steps)
+        own = settings.duration_s or (settings.step_s if steps else None)
+        lengths = [own or by_name(name).duration_s for name in settings.scenario_names]
+    for length in lengths:
+        ends_s = None if length is None else settings.warmup_s + length
+        faults_of_run(settings, nodes=nodes, demo=settings.demo, ends_s=ends_s)
+
+
+def _check_commands(settings: Settings, means: FaultMeans, nodes: Sequence[str]) -> None:
+    shown = {}
+    for kind in means.commands:
+        # a node tells its name only later
+        targets = [Target(host_of(node), port_of(node), at, f"NAME-{at}") for at, node in enumerate(nodes, 1)]
+        lines = [shlex.join(hidden_secrets(means.words(kind, target))) for target in targets]
+        if len(set(lines)) < len(lines):
+            raise UsageError(f"the command for {kind} would be the same for several nodes: {lines[-1]}")
+        shown[kind] = lines[0]
+    if means.elsewhere and not settings.yes and (settings.command == DRILL or settings.faults is not None):
+        lines = [f"{kind}: {line}" for kind, line in shown.items()]
+        raise UsageError(
+            f"nothing was done yet. For {nodes[0]}, and likewise for the others, this would run {'; '.join(lines)}. "
+            "Add --yes if that is right"
+        )
+
+
+def faults_of_run(settings: Settings, *, nodes: int, demo: bool, ends_s: float | None) -> Schedule:
+    """The steps of the schedule in one run, in order of time; empty without ``--faults``.
+
+    Args:
+        settings: the settings with the schedule.
+        nodes: how many the cluster has.
+        demo: whether it is the demo cluster.
+        ends_s: when the run ends, in seconds from its first request; None: not known yet, which leaves out random
+            faults.
+
+    Raises:
+        UsageError: names the wrong step.
+    """
+    if settings.faults is None:
+        return ()
+    means = FaultMeans.of(vars(settings), demo=demo)
+    try:
+        faults = parse(settings.faults)
+        if isinstance(faults, RandomFaults):
+            if ends_s is None:
+                return ()
+            faults = draw(faults.count, settings.seed or 0, ends_s, nodes, means)
+        check(faults, means, nodes=nodes, ends_s=ends_s)
+    except ScheduleError as error:
+        raise UsageError(f"--faults: {error}") from None
+    return faults
+
+
+def schedule_words(settings: Settings, schedule: Schedule) -> str:
+    """The notice at the start of a run with faults, with all that is needed to repeat it: the steps, and the seed of
+    random ones."""
+    random = settings.faults is not None and settings.faults.startswith("random:")
+    seed = f" (--faults {settings.faults} --seed {settings.seed})" if random else ""
+    return f"faults of this run: {written(schedule)}{seed}"

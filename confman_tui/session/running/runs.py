@@ -1,0 +1,285 @@
+"""Runs a scenario on the open cluster, with ``--repeat`` several times, and verifies each run.
+
+`confman_tui.session.running.series` decides which scenarios run; `confman_tui.session.saving.run_recorder` records each
+run.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+
+from confman_tui.clients.bounds import time_for
+from confman_tui.clients.tls import TlsOptions
+from confman_tui.history.write_verdict import Verification
+from confman_tui.load.open_files import allow
+from confman_tui.load.run_model import RunPlan
+from confman_tui.load.schedule import senders_for
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.previous_run import KeptRun
+from confman_tui.results.statistics.repeats import combined
+from confman_tui.results.thresholds.asked import asked_of, for_run
+from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
+from confman_tui.session.running.fault_conductor import faults_conducted
+from confman_tui.session.running.fault_plan import faults_of_run, schedule_words
+from confman_tui.session.running.write_check import verify_run
+from confman_tui.session.saving.run_recorder import STOPS_WITHIN_S, ScenarioRun
+from confman_tui.session.session import Session
+from confman_tui.settings import Settings
+from confman_tui.settings.fault_schedule import Schedule
+from confman_tui.settings.payload_kinds import PayloadKind
+from confman_tui.settings.scenarios import Reads, Scenario, Target, ran_as
+from confman_tui.workloads.data.space import Space
+
+CALM_WITHIN_S = 5.0
+"""How long a run waits at most for a calm watch. Seeding a slow cluster can make the watch alert, and its polls and
+probe writes then took a quarter of a real cluster's reads, and more of its writes."""
+_FASTEST_USER, _FASTEST_BYTES = 200, 100 * 1024**2
+"""Writes per second of a user without pauses, and bytes per second of all, that hardly any cluster exceeds."""
+AFTERMATH_S = 0.3
+"""How long to wait after a run for the stream of writes, which lags slightly, so that an election near the end is not
+lost."""
+
+
+@dataclass(frozen=True)
+class Step:
+    """One step of a series: how its run differs from an ordinary one."""
+
+    label: str
+    """In words: ``step 3 of 4``."""
+    stem: str
+    """The name of its files, besides the tier."""
+    duration_s: float
+    users: int | None = None
+    """None: the scenario's own."""
+    payload_bytes: int | None = None
+    """None: as in the settings."""
+    prepare: Callable[[], Awaitable[None]] | None = None
+    """Prepares the data before each of its runs."""
+    faults: bool = True
+    """Whether ``--faults`` applies to it."""
+
+
+def settings_here(session: Session) -> Settings:
+    """The settings in force on this cluster."""
+    cluster = session.cluster
+    return replace(
+        session.settings,
+        tier=cluster.dataset.tier.name,
+        demo=cluster.demo is not None,
+        request_timeout_s=cluster.request_timeout_s,
+    )
+
+
+def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> RunPlan:
+    """The plan of a scenario's run according to the present settings."""
+    settings, dataset, rate = session.settings, session.cluster.dataset, session.settings.rate
+    payload_bytes = (step.payload_bytes if step is not None else None) or settings.payload_bytes
+    timeout_s = session.cluster.request_timeout_s
+    if settings.request_timeout_s is None:
+        # large values take their time: 50 MB took a real cluster up to 7 s
+        timeout_s += int(time_for(max(payload_bytes, dataset.seeded_bytes)))
+    own_users = scenario.users if rate is None else senders_for(rate, scenario.users, timeout_s)
+    return RunPlan(
+        scenario=scenario.name,
+        users=(step.users if step is not None else settings.users) or own_users,
+        duration_s=step.duration_s if step is not None else settings.duration_s or scenario.duration_s,
+        target=scenario.target,
+        write_share=scenario.write_share,
+        wait_s=scenario.wait_s,
+        payload_bytes=payload_bytes,
+        payload_kind=PayloadKind(settings.payload_kind),
+        namespaces=dataset.namespaces,
+        keys=dataset.keys,
+        api_key=session.cluster.secret,
+        access=replace(session.cluster.found.access, account=session.cluster.client.account),
+        rate=rate,
+        warmup_s=settings.warmup_s,
+        workers=settings.workers + settings.expect_workers,
+        reads=Reads(settings.reads),
+        writes=Reads(settings.writes) if settings.writes is not None else None,
+        request_timeout_s=timeout_s,
+        full_history=settings.full_history,
+        seeded_bytes=dataset.seeded_bytes,
+        tls=TlsOptions.of(settings),
+    )
+
+
+def allow_connections(session: Session, users: int) -> None:
+    """Allow enough open files for the connections of this number of users. Remote workers do this themselves.
+
+    Raises:
+        UsageError: there are too many for this system.
+    """
+    settings = session.settings
+    if settings.workers or not settings.expect_workers:
+        allow(users, len(session.cluster.monitor.nodes), settings.workers + settings.expect_workers)
+
+
+async def run_scenario(session: Session, scenario: Scenario, step: Step | None = None) -> ScenarioResult | None:
+    """Run a scenario ``--repeat`` times, each time on the same data. After a stop, the finished runs count; None if
+    there is none. A step of a series is not compared with the scenario's last result, nor does it replace it.
+
+    Raises:
+        ClusterError: no leader within ``--wait``, or the data could not be put back.
+        UsageError: the fault schedule is not possible in this run.
+    """
+    plan = plan_for(session, scenario, step)
+    name = scenario.name if plan.rate is not None else ran_as(scenario.name, plan.users)
+    kept = KeptRun(settings_here(session), name) if step is None else None
+    done: ScenarioResult | None = None
+    for number in range(1, session.settings.repeat + 1):
+        run = await _prepare(session, scenario, step, number)
+        if run is None:
+            break
+        with under_way(session, run):
+            with run.recording() as plan:
+                future = session.engine.run(plan, on_sample=run.post_sample, observer=session.cluster.monitor.book)
+                async with faults_conducted(session, run):
+                    run.outcome = await asyncio.wrap_future(future)
+            latest = await _result_of(session, run)
+        whole = latest if done is None else combined(done, latest)
+        done = run.save(whole if kept is None else kept.compared(whole), latest if number > 1 else None)
+        if step is None:
+            session.keep_result(done)
+        session.emit(ScenarioEnded(done))
+        if done.aborted:
+            break
+    return done
+
+
+async def _prepare(session: Session, scenario: Scenario, step: Step | None, number: int) -> ScenarioRun | None:
+    """Prepare everything before the first request: a leader, the data, the workers. None after a stop."""
+    cluster, settings = session.cluster, session.settings
+    leader = await cluster.wait_for_leader()
+    if session.stopping():
+        return None
+    if step is not None:
+        if step.prepare is not None:
+            await step.prepare()
+    elif settings.fresh or (settings.repeat > 1 and scenario.write_share > 0):
+        # otherwise each writing run would find more entries than the one before
+        session.phase(Phase.CLEANING, "back to the seeded state")
+        await cluster.dataset.reset()
+    if leader is None or session.stopping():
+        return None
+    if cluster.monitor.alert:
+        session.notice(f"{scenario.name} starts in a few seconds: nodes are still watched closely, which slows them")
+        await cluster.monitor.wait_until_calm(CALM_WITHIN_S, session.stopping)
+    plan = plan_for(session, scenario, step)
+    run = await new_run(session, plan, step.stem if step is not None else "", _schedule(session, plan, step))
+    if session.stopping():
+        return None
+    session.phase(Phase.RUNNING, scenario.name)
+    if run.faults.schedule:
+        session.notice(schedule_words(session.settings, run.faults.schedule))
+    announce(session, run, number=number, runs=settings.repeat, step=step.label if step is not None else "")
+    return run
+
+
+def _schedule(session: Session, plan: RunPlan, step: Step | None) -> Schedule:
+    """The fault schedule of this run; raises UsageError if it is not possible."""
+    if step is not None and not step.faults:
+        return ()
+    cluster = session.cluster
+    ends_s = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
+    return faults_of_run(session.settings, nodes=len(cluster.nodes), demo=cluster.demo is not None, ends_s=ends_s)
+
+
+async def new_run(session: Session, plan: RunPlan, stem: str = "", schedule: Schedule = ()) -> ScenarioRun:
+    """Prepare the workers and count the entries. The run itself begins with `Engine.run`. Returns soon after a stop,
+    for which the caller must check. Raises UsageError if its writes would not fit into the cluster."""
+    await session.wait_for_workers()
+    await session.cluster.watch.prepare_run()
+    entries_before = await session.cluster.count_entries() or 0  # None after a stop: the run will not begin
+    space = await session.cluster.dataset.space() if plan.write_share else Space()
+    space.check(plan.scenario, _planned_writes(plan), plan.payload_bytes)
+    thresholds = for_run(
+        asked_of(session.settings), plan.scenario, plan.users, plan.write_share, session.chosen_scenarios
+    )
+    return ScenarioRun(
+        plan,
+        settings_here(session),
+        entries_before,
+        session.engine,
+        session.cluster,
+        session.emit,
+        session.clock,
+        stem=stem,
+        thresholds=thresholds,
+        schedule=schedule,
+        space=space,
+    )
+
+
+def _planned_writes(plan: RunPlan) -> float:
+    """How many entries a run writes at most, by its rate or its users' pauses. Of a run without such a bound, what it
+    may write before it can be stopped."""
+    pause_s = sum(plan.wait_s) / 2
+    rate = plan.rate or (plan.users / pause_s if pause_s else 0.0)
+    if not rate:
+        return plan.write_share * min(plan.users * _FASTEST_USER, _FASTEST_BYTES / plan.payload_bytes) * STOPS_WITHIN_S
+    return plan.write_share * rate * (plan.warmup_s + (plan.duration_s or STOPS_WITHIN_S))
+
+
+def announce(session: Session, run: ScenarioRun, *, number: int = 1, runs: int = 1, step: str = "") -> None:
+    """Report the start of the run's first users, and create its folder."""
+    plan = run.plan
+    session.keeping.begin_run(run, number=number, runs=runs)
+    session.emit(
+        ScenarioStarted(
+            plan.scenario,
+            session.clock(),
+            plan.users,
+            plan.duration_s,
+            run.entries_before,
+            plan.payload_bytes,
+            rate=plan.rate,
+            warmup_s=plan.warmup_s,
+            run=number,
+            runs=runs,
+            step=step,
+            reads=plan.reads if plan.target is Target.ANY else None,
+        )
+    )
+
+
+@contextmanager
+def under_way(session: Session, run: ScenarioRun) -> Iterator[None]:
+    """Within this context, incidents of the cluster are assigned to this run, and its writes are recorded."""
+    cluster = session.cluster
+    cluster.monitor.start_booking()
+    session.set_run(run)
+    cluster.incidents.load_changed()
+    cluster.read_check.begin(run.plan.scenario)
+    try:
+        yield
+    finally:
+        session.set_run(None)
+        cluster.read_check.drop()
+        if cluster.monitor.booking:
+            cluster.monitor.stop_booking()
+
+
+async def _result_of(session: Session, run: ScenarioRun) -> ScenarioResult:
+    """Make the result after the load has ended: wait for the last writes, and verify all."""
+    cluster = session.cluster
+    cluster.incidents.load_changed()
+    cluster.monitor.observer.scrape_all()
+    await asyncio.sleep(AFTERMATH_S)
+    await cluster.read_check.stop()
+    cluster.monitor.drain()
+    ledger = cluster.monitor.stop_booking()
+    verification: Verification | None = None
+    if run.plan.write_share > 0:
+        # if the program is ending, this returns at once and reports that the writes were not judged
+        verification = await verify_run(session, run, ledger)
+    reads_verdict = await cluster.read_check.end(run.name)
+    return run.result(
+        verification,
+        cluster.dataset.registry_files,
+        reads_verdict=reads_verdict,
+        interrupted=session.interrupted,
+    )

@@ -1,0 +1,302 @@
+"""Runs several scenarios in turn, series over users or payloads, and the sweep over numbers of entries.
+
+Each step of a series is an ordinary run on the same data, and differs only as its `Step` says. After a stop, the
+finished steps count.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import replace
+
+from confman_tui.core.errors import EXIT_UNWRITTEN, ClusterError, UsageError
+from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.files.series_files import save_series
+from confman_tui.results.late_phantoms import step_stem
+from confman_tui.results.model import ScenarioResult, Series, SeriesKind, SeriesPoint
+from confman_tui.results.statistics.repeats import runs_of
+from confman_tui.results.tables.series_table import value_words
+from confman_tui.session.events import Level, Phase, SeriesEnded, SeriesStepEnded, SweepRefused
+from confman_tui.session.running.runs import Step, allow_connections, plan_for, run_scenario, settings_here
+from confman_tui.session.session import Session
+from confman_tui.session.target.existing_data import refuse_writes
+from confman_tui.settings.scenarios import SWEPT, Scenario, by_name
+from confman_tui.settings.setting import SWEEP
+from confman_tui.settings.volume import Volume
+
+SWEEP_S = 5.0
+"""Default length of each of a sweep's runs."""
+OFF_BY_LEAST, OFF_BY_SHARE = 5, 0.01
+"""A step gets a note if the number of entries differs from its size by at least this many. The probe's entries and
+those of the last run are fewer."""
+TOO_MANY = 1.1
+"""A cluster with more than this many times the wanted entries can't be measured at that size."""
+
+
+def _label(number: int, total: int, value: str = "") -> str:
+    """``step 3 of 4``, with the value if nothing else shows it: ``step 3 of 4: 100 KB``."""
+    return f"step {number} of {total}" + (f": {value}" if value else "")
+
+
+class EntriesInTheWayError(UsageError):
+    """The cluster already has more entries than all requested sizes of a sweep."""
+
+    def __init__(self, held: int, seeded: int) -> None:
+        """Args: held: entries on the cluster. seeded: the seeded ones among them; the others were written later or by
+        other programs."""
+        super().__init__(
+            f"--entries: the cluster holds {held:,} entries already, more than each size asked for; name a larger one"
+        )
+        self.held = held
+        self.seeded = seeded
+
+
+class _Keeper:
+    """Collects a series' steps; saves and reports the series at its end, in every case."""
+
+    def __init__(self, session: Session, series: Series) -> None:
+        self._session = session
+        self.series = series
+
+    def __enter__(self) -> _Keeper:
+        run_id = self._session.keeping.begin_series(self.series, settings_here(self._session))
+        self.series = replace(self.series, run_id=run_id)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        session, measured = self._session, self.series
+        if not measured.points:
+            session.keeping.drop_series()
+            return
+        short = len(measured.points) < len(measured.wanted)
+        ended = replace(measured, stopped_early=short or session.stopping())
+        try:
+            ended = save_series(ended, settings_here(session), session.cluster.summary())
+        except ResultsError as error:
+            session.notice(str(error), Level.ERROR, calls_for=EXIT_UNWRITTEN)
+        session.series = (*session.series, ended)
+        session.keeping.end_series(ended, settings_here(session))
+        session.emit(SeriesEnded(ended))
+        session.keeping.series_announced()
+
+    def leave_out(self, value: int) -> None:
+        """Leave out an impossible step."""
+        wanted = tuple(held for held in self.series.wanted if held != value)
+        self.series = replace(self.series, wanted=wanted)
+
+    def keep(self, value: int, results: tuple[ScenarioResult, ...]) -> None:
+        """Add the results of a step, or of a part of it."""
+        if results:
+            self.series = replace(self.series, points=(*self.series.points, SeriesPoint(value, results)))
+            self._session.emit(SeriesStepEnded(self.series))
+
+
+async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioResult, ...]:
+    """Run scenarios in turn. After a stop, the finished ones count.
+
+    Raises:
+        ClusterError: no leader within ``--wait``, or the data could not be seeded.
+        UsageError: more users than this system allows connections.
+    """
+    refuse_writes(session.settings.read_only, names)
+    session.begin_activity()
+    users = (*session.settings.user_steps, *(plan_for(session, by_name(name)).users for name in names))
+    allow_connections(session, max(users, default=0))
+    await session.seed_if_needed()
+    done: list[ScenarioResult] = []
+    for name in names:
+        if session.stopping():
+            break
+        if session.settings.user_steps or session.settings.payload_steps:
+            await _run_steps(session, by_name(name))
+            continue
+        result = await run_scenario(session, by_name(name))
+        if result is not None:
+            done.append(result)
+    session.rest()
+    return tuple(done)
+
+
+async def _run_steps(session: Session, scenario: Scenario) -> None:
+    """Run one scenario at each number of users, or at each payload, of the settings.
+
+    If the scenario writes, each run begins with the seeded data: costs grow with the number of entries, and the steps
+    must differ only in one value. If it reads, and the steps are payloads, the data is seeded again with values of that
+    size.
+
+    Raises:
+        ClusterError: no leader within ``--wait``, or the data could not be restored. Finished steps are kept.
+    """
+    settings = session.settings
+    session.check_volume(scenario_names=(scenario.name,))
+    of_users = bool(settings.user_steps)
+    kind = SeriesKind.USERS if of_users else SeriesKind.PAYLOAD
+    wanted = settings.user_steps or settings.payload_steps
+    length = settings.duration_s or settings.step_s
+    tier = session.cluster.dataset.tier.name
+    with _Keeper(session, Series(kind, (scenario.name,), tier, length, wanted, ())) as keeper:
+        for number, value in enumerate(wanted, start=1):
+            if session.stopping():
+                break
+            step = Step(
+                label=_label(number, len(wanted), "" if of_users else value_words(kind, value)),
+                stem=step_stem(kind, scenario.name, value),
+                duration_s=length,
+                users=value if of_users else settings.users,
+                payload_bytes=None if of_users else value,
+                prepare=_fresh(session, scenario) if of_users else _sized(session, scenario, value),
+            )
+            result = await run_scenario(session, scenario, step)
+            if result is None:
+                break
+            keeper.keep(value, (result,))
+            if result.aborted:
+                break
+    dataset = session.cluster.dataset
+    if not of_users and dataset.seeded_bytes != dataset.usual_bytes and not session.stopping():
+        session.phase(Phase.SEEDING, f"{value_words(kind, dataset.usual_bytes)} again")
+        await dataset.reseed(dataset.usual_bytes)
+
+
+def _fresh(session: Session, scenario: Scenario) -> Callable[[], Awaitable[None]] | None:
+    async def prepare() -> None:
+        session.phase(Phase.CLEANING, "back to the seeded state")
+        await session.cluster.dataset.reset()
+
+    return prepare if scenario.write_share > 0 or session.settings.fresh else None
+
+
+def _sized(session: Session, scenario: Scenario, payload_bytes: int) -> Callable[[], Awaitable[None]]:
+    # A scenario that only writes needs no seeded values of that size.
+    size = payload_bytes if scenario.write_share < 1 else session.cluster.dataset.usual_bytes
+
+    async def prepare() -> None:
+        if scenario.write_share == 0 and session.cluster.dataset.seeded_bytes == size:
+            return
+        session.phase(Phase.SEEDING, str(Volume(session.cluster.dataset.tier.keys, size)))
+        await session.cluster.dataset.reseed(size)
+
+    return prepare
+
+
+async def run_sweep(session: Session) -> None:
+    """Measure reads and writes at several numbers of entries. After a stop, the finished steps count.
+
+    Raises:
+        UsageError: the requested sizes are not possible here, or there are more users than this system allows
+            connections.
+        ClusterError: no leader within ``--wait``, or the cluster accepted no writes.
+    """
+    refuse_writes(session.settings.read_only, SWEPT)
+    session.begin_activity()
+    step = Step("", "", SWEEP_S)
+    allow_connections(session, max(plan_for(session, by_name(name), step).users for name in SWEPT))
+    await session.seed_if_needed()
+    if not session.stopping():
+        try:
+            await _sweep(session)
+        except EntriesInTheWayError as error:
+            if not session.interactive:
+                raise
+            # the screen has a key that puts the data back
+            session.emit(SweepRefused(error.held, error.seeded, session.settings.entries[-1], session.clock()))
+    session.rest()
+
+
+async def _sweep(session: Session) -> None:
+    """Measure reads and writes at each number of entries of the settings, in the tier's own namespaces, and then
+    restore the seeded state. Entries added by a run are removed before the next size.
+
+    Raises:
+        UsageError: the cluster already has more entries than all requested sizes, or a size would take too much memory.
+        ClusterError: no leader within ``--wait``, or the cluster accepted no writes. What was measured is kept.
+    """
+    settings = session.settings
+    sizes = settings.entries
+    session.check_volume(command=SWEEP)
+    dataset = session.cluster.dataset
+    (await dataset.space()).check("the sweep", sizes[-1] - len(dataset.keys), dataset.usual_bytes)
+    length = settings.duration_s or SWEEP_S
+    tier = session.cluster.dataset.tier.name
+    with _Keeper(session, Series(SeriesKind.ENTRIES, SWEPT, tier, length, sizes, ())) as keeper:
+        try:
+            held, left_out, too_many = 0, list[str](), ""
+            # Entries of earlier runs in these namespaces would be counted here, but removed before the first writes.
+            session.phase(Phase.CLEANING, "what earlier runs left")
+            await session.cluster.dataset.reset()
+            for number, size in enumerate(sizes, start=1):
+                held = await _grow(session, size)
+                if session.stopping():
+                    break
+                if held > TOO_MANY * size:
+                    keeper.leave_out(size)
+                    left_out.append(f"{size:,}")
+                    too_many = f"entries are left out: the cluster holds {held:,} already"
+                    continue
+                if left_out:
+                    which = " and ".join(", ".join(left_out).rsplit(", ", 1))
+                    session.notice(f"{which} {too_many}", Level.WARNING)
+                    left_out.clear()
+                results = await _measure(session, _label(number, len(sizes)), size, length)
+                keeper.keep(size, results)
+                if any(result.aborted for result in results):
+                    break
+            if not keeper.series.points and not session.stopping():
+                raise EntriesInTheWayError(held, len(session.cluster.dataset.keys))
+        except ClusterError:
+            raise  # the cluster accepts no writes, so it would not remove anything either
+        except BaseException:
+            await _remove_entries(session)
+            raise
+        await _remove_entries(session)
+
+
+async def _remove_entries(session: Session) -> None:
+    """Remove the sweep's entries, even after a stop; not at the program's end, which removes everything."""
+    if not session.interrupted:
+        session.phase(Phase.CLEANING, "the entries of the sweep")
+        await session.cluster.dataset.remove_filled()
+
+
+async def _grow(session: Session, size: int) -> int:
+    """Seed entries until the whole cluster has this many; returns the actual number."""
+    held = await session.cluster.count_entries()
+    if held is None or held >= size or session.stopping():
+        return held or 0
+    session.phase(Phase.SEEDING, f"up to {Volume(size, session.cluster.dataset.usual_bytes)}")
+    await session.cluster.dataset.fill(size - held)
+    return size
+
+
+def _with_size(result: ScenarioResult, size: int) -> ScenarioResult:
+    """The result, with a note if the number of entries in any of its runs differed from the step's size."""
+    found = [run.entries_before for run in runs_of(result)]
+    off = max(found, key=lambda entries: abs(entries - size))
+    if abs(off - size) <= max(OFF_BY_LEAST, OFF_BY_SHARE * size):
+        return result
+    why = "others wrote" if off > size else "others removed some"
+    note = f"ran with {off:,} entries, not {size:,}: {why} meanwhile"
+    return replace(result, note="; ".join(filter(None, [result.note, note])))
+
+
+async def _measure(session: Session, label: str, size: int, length: float) -> tuple[ScenarioResult, ...]:
+    results: list[ScenarioResult] = []
+    for name in SWEPT:
+        scenario = by_name(name)
+
+        async def prepare(writes: bool = scenario.write_share > 0) -> None:
+            session.phase(Phase.CLEANING, "what was written meanwhile")
+            # the probe writes while there is no other load
+            await (session.cluster.dataset.reset() if writes else session.cluster.dataset.remove_spent_probe_keys())
+
+        stem = step_stem(SeriesKind.ENTRIES, name, size)
+        result = await run_scenario(session, scenario, Step(label, stem, length, prepare=prepare, faults=False))
+        if result is None:
+            return tuple(results)
+        results.append(_with_size(result, size))
+        if result.aborted:
+            break
+    if not session.stopping():
+        session.phase(Phase.CLEANING, "what was written")
+        await session.cluster.dataset.reset()
+    return tuple(results)

@@ -1,0 +1,122 @@
+"""Verifies a run's writes: waits for nodes that are behind, and has the writes read back from all nodes."""
+
+from __future__ import annotations
+
+import contextlib
+
+from confman_tui.checks.durability.ledger import WriteLedger
+from confman_tui.checks.durability.verification import verify
+from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.clients.stopping import unless_stopped
+from confman_tui.cluster.caught_up import Behind, CatchUp, awaited
+from confman_tui.cluster.states import ClusterView
+from confman_tui.history.write_verdict import UnreadNode, Verification
+from confman_tui.session.events import Phase, VerificationEnded
+from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.session import Session
+from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.dataset import Progress
+from confman_tui.settings.fault_kinds import AWAY, CUT_OFF, HURTING
+
+
+async def verify_run(session: Session, run: ScenarioRun, ledger: WriteLedger) -> Verification:
+    """Read the run's acknowledged writes back from every node that answers, after waiting for nodes that are behind
+    (see `awaited`), and keep the refused ones to read them once more later. Nodes that don't answer, and those cut off
+    by this program, are left out, and the result names them."""
+    cluster, settings, phantoms = session.cluster, session.settings, set[str]()
+    standing = _Standing(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
+    wanted = settings.verify.mode != "off" and len(ledger)
+    absent = await _wait_for_all_caught_up(session, standing, f"{len(ledger)} writes") if wanted else ()
+    verification = await verify(
+        cluster.client,
+        ledger,
+        [node for node in cluster.nodes if node not in {one.node for one in absent}],
+        mode=settings.verify.mode,
+        sample=settings.verify.sample,
+        payload_bytes=run.plan.payload_bytes,
+        entries_before=run.entries_before,
+        progress=Progress(Phase.VERIFYING, session.emit),
+        stop=session.stop_verifying,
+        clock=session.clock,
+        without=absent,
+        wait_s=settings.wait_s,
+        standing=standing,
+        phantoms=phantoms,
+    )
+    if verification.asked and session.late is not None:
+        await session.late.keep(run, ledger, phantoms)
+    session.emit(VerificationEnded(run.name, verification))
+    return verification
+
+
+async def _wait_for_all_caught_up(session: Session, standing: _Standing, detail: str) -> tuple[UnreadNode, ...]:
+    """Wait as long as a node is worth waiting for, at most ``--wait``; returns the nodes that can't be read."""
+    monitor, stop, announced = session.cluster.monitor, session.stop_verifying, ""
+
+    def over(view: ClusterView) -> bool:
+        nonlocal announced
+        left = standing.look(view)
+        text = " and ".join(f"{monitor.names[one.node]} ({one.why})" for one in left)
+        if left and text != announced and not stop.is_set():
+            announced = text
+            session.phase(Phase.VERIFYING, f"waiting for {text}")
+        return not left or stop.is_set()
+
+    session.phase(Phase.VERIFYING, detail)
+    with contextlib.suppress(StoppedError):
+        await unless_stopped(monitor.wait_for(over, session.settings.wait_s), stop, 0.0)
+    if announced:
+        session.phase(Phase.VERIFYING, detail)
+    return standing.unreadable()
+
+
+class _Standing:
+    """Whether the nodes are in step with the cluster during verification. Implements
+    `confman_tui.checks.durability.verification.Standing`."""
+
+    def __init__(self, cluster: Connection, wait_s: float, run_began: float) -> None:
+        self._monitor = cluster.monitor
+        self._incidents = cluster.incidents
+        self._wait_s = wait_s
+        self._run_began = run_began
+        self._catch_up = CatchUp()
+        self._begun = cluster.monitor.view.at
+        self._behind: tuple[Behind, ...] = ()
+
+    def look(self, view: ClusterView) -> tuple[Behind, ...]:
+        """Take a view, and return the nodes that are worth waiting for."""
+        self._behind = self._catch_up.behind(view, self._returned())
+        return awaited(self._behind, len(view.nodes), self._hurt(view), view.at, self._wait_s, self._run_began)
+
+    def _returned(self) -> dict[str, float]:
+        """When each node with a fault was last brought back."""
+        return {fault.node: fault.at for fault in self._incidents.faults if fault.kind not in HURTING}
+
+    def _hurt(self, view: ClusterView) -> set[str]:
+        """The nodes with a fault that was not undone. A killed or paused node that answers was brought back by someone
+        else."""
+        standing = self._incidents.injector.standing()
+        return {
+            one.node for one in standing if one.kind in CUT_OFF or (one.kind in AWAY and one.node not in view.answering)
+        }
+
+    def unreadable(self) -> tuple[UnreadNode, ...]:
+        """The nodes that don't answer, and those cut off by this program, whose missing writes are its own fault."""
+        view = self._monitor.view
+        hurt = self._hurt(view)
+        return tuple(
+            UnreadNode(one.node, one.words(view.at, self._begun))
+            for one in self._behind
+            if one.node in hurt or not one.answers
+        )
+
+    def why_behind(self, node: str) -> str:
+        """See `Standing`."""
+        view = self._monitor.view
+        self.look(view)
+        behind = next((one for one in self._behind if one.node == node), None)
+        return behind.words(view.at, self._begun) if behind is not None else ""
+
+    def worth_waiting(self, node: str) -> bool:
+        """See `Standing`."""
+        return any(one.node == node for one in self.look(self._monitor.view))

@@ -1,0 +1,1 @@
+"""Turns runs into results and saved files."""

@@ -1,0 +1,100 @@
+"""Reads the refused writes of a session's runs once more: before their data is removed, and at the program's end.
+
+`confman_tui.checks.durability.late` keeps them; this module decides when to read them, and reports the results.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable, Sequence
+
+from confman_tui.checks.durability.late import LateReading, LateWrites
+from confman_tui.checks.durability.ledger import WriteLedger
+from confman_tui.core.clock import Clock
+from confman_tui.history.write_verdict import BrokenKey
+from confman_tui.session.events import LateWritesFound, Level, NoticeGiven, Phase, PhaseChanged, Sink
+from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.target.connection import Connection
+
+LEAVING_S = 1.0
+"""How long reading may take if the user wants to leave."""
+
+Amend = Callable[[ScenarioRun, Sequence[BrokenKey]], None]
+"""Adds late phantoms to the results of a run, or of the repeated runs of which it was the last."""
+
+
+class LateCheck:
+    """Used on the session's loop, for one cluster."""
+
+    def __init__(self, cluster: Connection, emit: Sink, amend: Amend, leaving: asyncio.Event, clock: Clock) -> None:
+        """
+        Args:
+            cluster: the cluster of the runs.
+            emit: takes the events.
+            amend: adds the phantoms to the results at the end, when those are complete.
+            leaving: set when the program ends.
+            clock: the clock of the writes' times.
+        """
+        self._cluster = cluster
+        self._emit = emit
+        self._amend = amend
+        self._leaving = leaving
+        self._clock = clock
+        self._writes = LateWrites()
+        self._runs: dict[str, ScenarioRun] = {}
+        self._found: dict[str, list[BrokenKey]] = {}
+
+    async def keep(self, run: ScenarioRun, ledger: WriteLedger, phantoms: set[str]) -> None:
+        """Keep the refused writes of a run that was just verified. ``phantoms``: those already found."""
+        await self._writes.take_in(run.stem, ledger, run.plan.payload_bytes, run.entries_before, phantoms)
+        if len(self._writes):
+            self._runs[run.stem] = run
+
+    async def before_removal(self) -> None:
+        """Read the remaining refused writes now, because the runs' data is about to be removed."""
+        if self._writes.unread:
+            await self._read()
+
+    async def at_end(self, late_s: float) -> None:
+        """Read all of them for the last time, no earlier than ``late_s`` after the last one was refused."""
+        if not len(self._writes):
+            return
+        if (wait_s := self._writes.last_ended + late_s - self._clock()) > 0 and not self._leaving.is_set():
+            self._phase(f"waiting {wait_s:.0f} s for late effects of refused writes")
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(self._leaving.wait(), wait_s)
+        count = len(self._writes)
+        self._phase(f"{count:,} refused write{'s' * (count != 1)} once more")
+        await self._read()
+        self._writes = LateWrites()
+        for name, keys in self._found.items():
+            self._amend(self._runs[name], keys)
+        self._found = {}
+
+    async def _read(self) -> None:
+        monitor, writes = self._cluster.monitor, self._writes
+        reading, stop = LateReading(total=len(writes)), asyncio.Event()
+        task = asyncio.create_task(
+            writes.read(self._cluster.client, monitor.answering(), self._cluster.nodes, stop, reading)
+        )
+        leaving = asyncio.create_task(self._leaving.wait())
+        await asyncio.wait({task, leaving}, return_when=asyncio.FIRST_COMPLETED)
+        leaving.cancel()
+        if not task.done():
+            _, late = await asyncio.wait({task}, timeout=LEAVING_S)
+            if late:
+                stop.set()
+                task.cancel()
+        results = await asyncio.gather(task, leaving, return_exceptions=True)
+        for name, keys in reading.found.items():
+            self._found.setdefault(name, []).extend(keys)
+            self._emit(LateWritesFound(self._runs[name].name, self._clock(), tuple(keys)))
+        if reading.read < reading.total:
+            text = f"{reading.total - reading.read:,} of {reading.total:,} refused writes could not be read once more"
+            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+        if isinstance(results[0], Exception):
+            raise results[0]
+
+    def _phase(self, detail: str) -> None:
+        self._emit(PhaseChanged(Phase.VERIFYING, self._clock(), detail))

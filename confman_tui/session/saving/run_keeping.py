@@ -1,0 +1,251 @@
+"""Keeps the runs of a session: a folder for each, made before it begins and complete at its end.
+
+Used on the session's loop. Problems are reported at once, and the run continues without the folder.
+
+Each of repeated runs (``--repeat``) is a run of its own: comparing counts runs, and each has its seconds, elections and
+events. Their ``group`` says that they belong together. A series has a folder for itself and one for each step, whose
+``parent`` it is; a drill and its load share one.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from dataclasses import replace
+from typing import Any, Protocol
+
+import msgspec
+
+from confman_tui.cluster.watched import Watched
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import EXIT_UNWRITTEN
+from confman_tui.results.files.drill_files import save_drill
+from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.files.series_files import save_series
+from confman_tui.results.model import DrillEnded, Series, SeriesKind
+from confman_tui.results.store.circumstances import Circumstances, circumstances_here
+from confman_tui.results.store.manifest import Figures, Kind
+from confman_tui.results.store.measured import fields_of, judged, series_figures
+from confman_tui.results.store.run_folder import RUNS, RunFolder, id_for
+from confman_tui.results.verdict import Verdict
+from confman_tui.session.event_log.recording import Recording, StateEvents
+from confman_tui.session.events import Event, Level, Phase, PhaseChanged, ScenarioEnded
+from confman_tui.session.saving.run_manifest import manifest_for, planned
+from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.target.connection import Connection
+from confman_tui.settings import Settings
+from confman_tui.settings.fault_schedule import written
+from confman_tui.settings.scenarios import DRILL_NAME, ran_as
+from confman_tui.settings.setting import WATCH
+
+
+class Keeps(Protocol):
+    """What this module needs from `confman_tui.session.session.Session`."""
+
+    clock: Clock
+
+    @property
+    def cluster(self) -> Connection:
+        """The folder that the runs go to."""
+
+    def cluster_summary(self) -> dict[str, object]:
+        """The cluster's state for the JSON files."""
+
+    def notice(self, text: str, level: Level, *, calls_for: int) -> None:
+        """Show a notice."""
+
+
+class RunKeeping:
+    """The folders of the runs in progress."""
+
+    def __init__(self, session: Keeps) -> None:
+        self._session = session
+        self._here: Circumstances | None = None
+        self._state = StateEvents()
+        self._run: Recording | None = None
+        """The recording of the latest run; None after its end."""
+        self._series: Recording | None = None
+        """The folder of the series or sweep in progress."""
+        self._group = ""
+        """Id of the first of the repeated runs in progress."""
+
+    async def look_around(self) -> None:
+        """Collect facts about the machine and the program before the first run; reads some files."""
+        if self._here is None:
+            self._here = await asyncio.to_thread(circumstances_here)
+
+    def take(self, event: Event) -> None:
+        """Record the front end's events during a run."""
+        self._state.take(event)
+        run, series = self._run, self._series
+        if run is None and series is None:
+            return
+        at = self._session.clock()
+        for recording in (run, series):
+            if recording is not None:
+                recording.write(at, event)
+        if run is None:
+            return
+        if isinstance(event, DrillEnded) or (
+            isinstance(event, ScenarioEnded) and event.result.of_scenario != DRILL_NAME
+        ):
+            run.end_soon(at)
+        elif run.is_over(at):
+            self._end_run()
+        elif isinstance(event, PhaseChanged) and event.phase is Phase.IDLE:
+            run.end_soon(at)  # at the latest here, in case the run failed
+
+    # -- runs
+
+    def begin_run(self, run: ScenarioRun, *, number: int, runs: int) -> None:
+        """Create a run's folder just before its first users start."""
+        self._end_run()
+        parent = self._series.folder.id if self._series is not None else ""
+        kind: Kind = "drill" if run.name == DRILL_NAME else "step" if run.is_step else "scenario"
+        if number == 1:
+            self._group = ""
+        more = planned(run.plan, run.entries_before) | {"faults": written(run.faults.schedule)}
+        more |= {"parent": parent, "repeat": number, "repeats": runs, "group": self._group}
+        # a step of a series has the scenario's plain name, without its number of users
+        plan = run.plan
+        name = ran_as(plan.scenario, plan.users) if run.is_step and plan.rate is None else run.name
+        folder = self._new_folder(kind, name, run.settings, more)
+        if folder is not None and runs > 1 and number == 1:
+            self._group = folder.id
+            self._update(folder, group=folder.id)
+        run.folder = folder
+        self._run = self._recording(folder)
+
+    def end_drill(self, ended: DrillEnded, settings: Settings) -> None:
+        """Complete the folder of a drill, whose load was the latest run."""
+        if self._run is None:
+            return
+        folder = self._run.folder
+        try:
+            save_drill(ended, folder.path, settings.tier, self._session.cluster_summary())
+        except ResultsError as error:
+            self._complain(error)
+            return
+        figures = msgspec.structs.replace(folder.manifest.figures, **judged(ended))
+        self._update(folder, complete=True, figures=figures)
+
+    def _end_run(self) -> None:
+        """Note the end of the latest run, even if it failed."""
+        recording, self._run = self._run, None
+        if recording is not None:
+            self._end(recording)
+
+    def _end(self, recording: Recording) -> None:
+        recording.close()
+        if not recording.folder.manifest.complete and recording.folder.manifest.ended is None:
+            self._update(recording.folder, ended=self._session.clock())
+
+    # -- series
+
+    def begin_series(self, series: Series, settings: Settings) -> str:
+        """Create the folder of a series or sweep; runs until its end are its steps. Returns its id; empty if the folder
+        can't be created."""
+        self._end_run()
+        sweep = series.kind is SeriesKind.ENTRIES
+        name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"
+        more = {"of_scenario": "" if sweep else series.scenarios[0], "duration_s": None, "reads": settings.reads}
+        folder = self._new_folder("sweep" if sweep else "series", name, settings, more)
+        self._series = self._recording(folder)
+        return folder.id if folder is not None else ""
+
+    def end_series(self, ended: Series, settings: Settings) -> None:
+        """Complete the folder of a series that is over or was stopped."""
+        recording = self._series
+        if recording is None:
+            return
+        at, folder = self._session.clock(), recording.folder
+        if self._save_series(ended, settings):
+            self._update(
+                folder,
+                complete=True,
+                ended=at,
+                duration_s=at - folder.manifest.started,
+                stopped_early=ended.stopped_early,
+                figures=series_figures(ended),
+            )
+
+    def amend_series(self, amended: Series, settings: Settings) -> None:
+        """Update the folder of a series after late phantoms were found in one of its steps."""
+        if amended.run_id and (settings.output_dir / RUNS / amended.run_id).exists():
+            self._save_series(amended, settings)
+
+    def _save_series(self, series: Series, settings: Settings) -> bool:
+        directory = settings.output_dir / RUNS / series.run_id
+        try:
+            save_series(replace(series, files=()), settings, self._session.cluster_summary(), directory)
+        except ResultsError as error:
+            self._complain(error)
+            return False
+        return True
+
+    def series_announced(self) -> None:
+        """Finish the recording after the series' end was reported."""
+        recording, self._series = self._series, None
+        if recording is not None:
+            self._end(recording)
+
+    def drop_series(self) -> None:
+        """Remove the folder of a series without any measured step."""
+        recording, self._series = self._series, None
+        if recording is not None:
+            recording.close()
+            recording.folder.discard()
+
+    # -- a watch
+
+    def begin_watch(self, settings: Settings) -> None:
+        """Create the folder of a watch."""
+        at = self._session.clock()
+        more = {"id": id_for(at, WATCH, "").removesuffix("-"), "tier": "", "payload_bytes": None}
+        self._series = self._recording(self._new_folder("watch", WATCH, settings, more), sparse=True)
+
+    def end_watch(self, watched: Watched, verdict: Verdict) -> None:
+        """Complete it."""
+        if self._series is not None:
+            at, folder = self._session.clock(), self._series.folder
+            figures = Figures(elections=sum(watched.elections.values()), **fields_of(verdict))
+            duration_s = at - folder.manifest.started
+            self._update(folder, complete=True, ended=at, duration_s=duration_s, figures=figures)
+
+    # -- errors
+
+    def _new_folder(self, kind: Kind, name: str, settings: Settings, more: dict[str, Any]) -> RunFolder | None:
+        session = self._session
+        here = self._here or circumstances_here()
+        manifest = manifest_for(kind, name, session.clock(), settings, session.cluster, here, **more)
+        try:
+            return RunFolder(settings.output_dir, manifest)
+        except ResultsError as error:
+            self._complain(error)
+            return None
+
+    def _recording(self, folder: RunFolder | None, *, sparse: bool = False) -> Recording | None:
+        if folder is None:
+            return None
+        loop = asyncio.get_running_loop()
+
+        def complain(sentence: str) -> None:
+            # on the writing thread; the loop may be gone if the user left at once
+            with contextlib.suppress(RuntimeError):
+                loop.call_soon_threadsafe(self._complain, sentence)
+
+        return Recording(folder, self._session.clock(), self._state, complain, sparse=sparse)
+
+    def _update(self, folder: RunFolder, **changes: Any) -> None:
+        try:
+            folder.update(**changes)
+        except ResultsError as error:
+            self._complain(error)
+
+    def _complain(self, error: ResultsError | str) -> None:
+        self._session.notice(str(error), Level.ERROR, calls_for=EXIT_UNWRITTEN)
+
+    def close(self) -> None:
+        """Finish all folders at the session's end."""
+        self._end_run()
+        self.series_announced()

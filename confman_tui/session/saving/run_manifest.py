@@ -1,0 +1,78 @@
+"""Fills the manifest of a kept run before it begins."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from confman_tui.load.run_model import RunPlan
+from confman_tui.results.store.circumstances import Circumstances
+from confman_tui.results.store.manifest import Cluster, Kind, Manifest, Watch
+from confman_tui.results.store.run_folder import id_for
+from confman_tui.session.target.connection import Connection
+from confman_tui.settings import Settings
+from confman_tui.settings.scenarios import Target
+
+
+def manifest_for(
+    kind: Kind, name: str, at: float, settings: Settings, cluster: Connection, here: Circumstances, **more: Any
+) -> Manifest:
+    """The manifest of any run before it begins.
+
+    Args:
+        kind: The kind of run.
+        name: The name for its folder.
+        at: When it begins.
+        settings: The settings in force on this cluster.
+        cluster: The cluster on which it runs.
+        here: Facts about machine and program.
+        more: Further fields, which take precedence.
+    """
+    common = Manifest(
+        id=id_for(at, name, settings.tier),
+        kind=kind,
+        started=at,
+        scenario=name,
+        tier=settings.tier,
+        label=settings.hide(settings.label or ""),
+        payload_bytes=settings.payload_bytes,
+        workers=settings.workers + settings.expect_workers,
+        request_timeout_s=settings.request_timeout_s,
+        poll_timeout_s=settings.poll_timeout_s,
+        watch=Watch(poll_s=settings.poll_s, alert_s=settings.poll_alert_s, probe_s=settings.probe_s),
+        versions=here.versions,
+        machine=here.machine,
+        cluster=Cluster(
+            nodes=cluster.nodes,
+            entry=cluster.entry,
+            demo=cluster.demo is not None,
+            fsync=cluster.fsync,
+            system=cluster.system.facts.title,
+            server_version=cluster.found.version,
+            consistency=settings.consistency or next(iter(cluster.system.facts.consistencies), ""),
+        ),
+        git_commit=here.git_commit,
+        git_branch=here.git_branch,
+        writer_pid=here.pid,
+        writer_started=here.started,
+    )
+    return msgspec.structs.replace(common, **more)
+
+
+def planned(plan: RunPlan, entries_before: int) -> dict[str, Any]:
+    """The manifest's fields from the plan of a scenario's run."""
+    return {
+        "of_scenario": plan.scenario,
+        "users": plan.users,
+        "rate": plan.rate,
+        "duration_s": plan.duration_s,
+        "payload_bytes": plan.value_bytes or None,
+        "payload_kind": str(plan.payload_kind) if plan.write_share > 0 else None,
+        "reads": str(plan.reads) if plan.target is Target.ANY else None,
+        "writes": str(plan.writes_to) if plan.write_share > 0 else None,
+        "warmup_s": plan.warmup_s,
+        "workers": plan.workers,
+        "entries_before": entries_before,
+        "request_timeout_s": plan.request_timeout_s,
+    }

@@ -1,0 +1,409 @@
+"""Records one scenario's run: turns the engine's seconds into events and rows of files, and its outcome into a result.
+
+A second passes through `ScenarioRun.post_sample` on the engine's thread and `ScenarioRun.record_sample` on the
+session's loop, and then goes to the front end as `SampleRecorded`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+
+from confman_tui.checks.reads.availability import Basis, NodeAvailability, ReadAvailability
+from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.clients.metrics.activity import NodeActivity
+from confman_tui.cluster.states import ClusterView
+from confman_tui.cluster.watch_mode import WatchUse
+from confman_tui.core.clock import Clock
+from confman_tui.core.cores import usable_cores
+from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_UNWRITTEN, ExitReason
+from confman_tui.history.write_verdict import Verification
+from confman_tui.load.engine import Engine
+from confman_tui.load.generator_use import UseTotals
+from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
+from confman_tui.load.saturation import BoundRule, GeneratorSample
+from confman_tui.results.account import Account
+from confman_tui.results.files.election_files import write_lost
+from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.files.summary import save_result
+from confman_tui.results.files.timeline_csv import (
+    bound_mark,
+    election_mark,
+    fault_mark,
+    rate_mark,
+    window_mark,
+)
+from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
+from confman_tui.results.store.measured import measured
+from confman_tui.results.store.run_folder import RunFolder
+from confman_tui.results.thresholds.grammar import Threshold
+from confman_tui.session.events import (
+    ElectionMeasured,
+    Event,
+    FaultCaused,
+    GeneratorLimitReached,
+    Level,
+    NoticeGiven,
+    RateChanged,
+    SampleRecorded,
+    Sink,
+    WritesAcknowledged,
+)
+from confman_tui.session.monitors.threshold_watch import ThresholdWatch
+from confman_tui.session.saving.run_faults import RunFaults
+from confman_tui.session.saving.run_files import RunFiles
+from confman_tui.session.target.connection import Connection
+from confman_tui.settings import Settings
+from confman_tui.settings.fault_schedule import Schedule, written
+from confman_tui.settings.scenarios import DRILL_NAME, Target, ran_as
+from confman_tui.settings.values import MAX_RATE, MIN_RATE
+from confman_tui.workloads.data.space import Space
+
+STOPS_WITHIN_S = 3.0
+"""How long writes may go on after the second that shows that they must end."""
+INTERRUPTED = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran")
+"""The reason of a run during which the program was ended."""
+
+
+class ScenarioRun:
+    """Records the results of one plan. Used on the session's loop, except for `post_sample`.
+    `take` gets the session's events meanwhile."""
+
+    outcome: RunOutcome | None = None
+    """Set by the caller within `recording` when the engine's run has ended."""
+    folder: RunFolder | None = None
+    """The run's own folder; None if it could not be created."""
+    own: ScenarioResult | None = None
+    """The result of this run alone (not of its repeats), once it is saved."""
+    is_step: bool
+    """Whether it is a step of a series."""
+    name: str
+    """The scenario's name, with its number of users."""
+    stem: str
+    """The name of its files, besides the tier."""
+    faults: RunFaults
+    """Faults during the run."""
+    _reported: set[str]
+    """Problems that were already reported."""
+    _scraped: dict[str, float]
+    """By node: the end of the last scrape that is in the timeline."""
+
+    def __init__(
+        self,
+        plan: RunPlan,
+        settings: Settings,
+        entries_before: int,
+        engine: Engine,
+        cluster: Connection,
+        emit: Sink,
+        clock: Clock,
+        *,
+        stem: str = "",
+        thresholds: Sequence[Threshold] = (),
+        schedule: Schedule = (),
+        space: Space | None = None,
+    ) -> None:
+        """
+        Args:
+            plan: the plan.
+            settings: the settings in force on this cluster.
+            entries_before: number of entries on the cluster before the run.
+            engine: runs the plan.
+            cluster: the cluster on which it runs.
+            emit: takes the events.
+            clock: the clock for their times.
+            stem: for a step of a series, the name of its files in the output folder. A step writes only its timeline
+                and its lost writes there, because the series' files have the rest, and files of an ordinary run of the
+                scenario must stay. The run's own folder has all files.
+            thresholds: the run's thresholds.
+            schedule: the run's fault schedule.
+            space: what was left of the cluster's quota before it.
+        """
+        self.plan = plan
+        self.entries_before = entries_before
+        self.account = Account()
+        self.availability = ReadAvailability(cluster.nodes, plan.request_timeout_s)
+        self.is_step = bool(stem)
+        # the number of users of an open loop follows from its rate, so it is not part of the name
+        named = bool(stem) or plan.rate is not None
+        self.name = plan.scenario if named else ran_as(plan.scenario, plan.users)
+        self.stem = stem or self.name
+        self.faults = RunFaults(schedule)
+        self.settings = settings
+        self._engine = engine
+        self._cluster = cluster
+        self._monitor = cluster.monitor
+        self._emit = emit
+        self._clock = clock
+        self._loop = asyncio.get_running_loop()
+        self._marks: list[str] = []
+        self._without_writes = False
+        self._reported = set()
+        self._bound = BoundRule(plan, usable_cores())
+        self._use = UseTotals()
+        self._watch_use: WatchUse | None = None
+        self._began = clock()
+        self._scraped = {}
+        self._space, self._written, self._full = space or Space(), 0, ""
+        self._rate = plan.rate
+        self._rates: list[tuple[float, float]] = []
+        self._files: RunFiles | None = None
+        self._thresholds = ThresholdWatch(thresholds, plan.scenario, engine, cluster.monitor, emit, clock)
+
+    # -- events during the run
+
+    def take(self, event: Event) -> None:
+        """Record what happens to the cluster during the run or its verification."""
+        elections = len(self.account.elections)
+        self.account.take(event)
+        match event:
+            case FaultCaused(fault):
+                self.note_began()
+                self.faults.note(fault)
+                self._marks.append(fault_mark(fault))
+            case ElectionMeasured(election) if len(self.account.elections) > elections:
+                self._marks.append(election_mark(election))
+            case WritesAcknowledged(open_window=window) if window is not None:
+                self._without_writes = True
+
+    def note_began(self) -> None:
+        """Note when the first users started, as soon as that is known."""
+        if self.faults.began is None:
+            self.faults.began = self._engine.run_began
+
+    def _nodes_availability(self, outcome: RunOutcome, *, checked: bool) -> tuple[NodeAvailability, ...]:
+        failed = {held.node: held.reads_failed for held in outcome.by_node}
+        found = self.availability.between(outcome.started, outcome.ended, Basis.READS if checked else Basis.POLLS)
+        return tuple(replace(one, reads_failed=failed.get(one.node, 0)) for one in found)
+
+    def change_rate(self, factor: float) -> bool:
+        """Multiply an open loop's rate, within the limits of ``--rate``, and report it. False if this is a closed loop
+        or has ended."""
+        before = self._rate
+        if before is None or self.outcome is not None:
+            return False
+        # rounded, so that a step up and a step down give the same rate again
+        rate = round(min(MAX_RATE, max(MIN_RATE, before * factor)), 6)
+        at = self._clock()
+        if rate == before:
+            self._emit(NoticeGiven(Level.WARNING, f"{rate:g} requests/s is as far as the rate goes", at))
+            return True
+        self._engine.set_rate(rate)
+        self._rate = rate
+        self._rates.append((at, rate))
+        self._marks.append(rate_mark(rate))
+        self._emit(RateChanged(self.plan.scenario, at, rate, before))
+        return True
+
+    def post_sample(self, sample: SecondSample) -> None:
+        """A second has ended. Called by the engine, on its thread; must return at once."""
+        # The loop may be gone if the user left at once.
+        if not self._loop.is_closed():
+            self._loop.call_soon_threadsafe(self.record_sample, sample)
+
+    def record_sample(self, sample: SecondSample) -> None:
+        """A second has ended: an event, a row of the timeline, and reads for the election meter."""
+        view = self._monitor.view
+        used = self._cluster.watch.latest
+        self._cluster.watch.align(sample.end)
+        self._note_generator(sample, used)
+        if self._files is not None:
+            self._files.latencies(sample)
+        self._thresholds.second(sample, self.account.elections, running=self.outcome is None)
+        self._stop_before_full(sample)
+        sample = sample.without_kinds()
+        self._emit(SampleRecorded(self.plan.scenario, sample, view.leader, view.term, used, self._bound.lasting))
+        self._cluster.incidents.on_sample(sample)
+        self._row(sample, view, used)
+
+    def _stop_before_full(self, sample: SecondSample) -> None:
+        self._written += sample.writes_ok
+        soon = self._written + STOPS_WITHIN_S * sample.writes_ok
+        if not (self._full or self.outcome or self._space.holds(soon, self.plan.payload_bytes)):
+            self._full = "its writes were about to use up the cluster's quota"
+            self._emit(NoticeGiven(Level.WARNING, f"{self.name} is stopped: {self._full}", self._clock()))
+            self._engine.stop_run()
+
+    def _note_generator(self, sample: SecondSample, used: GeneratorSample | None) -> None:
+        first = self._bound.verdict is None
+        self._use.add(sample, used)
+        if not self._bound.add(sample, used):
+            return
+        bound = self._bound.lasting
+        assert bound is not None
+        self._marks.append(bound_mark(bound))
+        if first:
+            self._emit(GeneratorLimitReached(self.plan.scenario, self._clock(), bound))
+
+    def _row(self, sample: SecondSample, view: ClusterView, used: GeneratorSample | None) -> None:
+        closed = [window for window in self.account.windows if window.end is not None and window.end >= sample.start]
+        marks = [*self._marks, *(window_mark(window) for window in closed if window.end and window.end < sample.end)]
+        without = self._without_writes or any(window.start < sample.end for window in closed)
+        self._marks.clear()
+        self._without_writes = self._monitor.open_window is not None
+        if self._files is not None:
+            self._files.row(sample, view, marks, without, used, self._new_metrics())
+
+    def _new_metrics(self) -> dict[str, NodeActivity]:
+        """What was scraped since the last row, by node."""
+        metrics, new = self._monitor.metrics, dict[str, NodeActivity]()
+        for node in self._monitor.nodes:
+            activity = metrics.activity_in_run(node, self._scraped.get(node, self._began))
+            if activity is not None:
+                new[node], self._scraped[node] = activity, activity.until
+        return new
+
+    def _report(self, trouble: str) -> None:
+        """Report a file that can't be written, at once and only once. Empty: there is no problem."""
+        if trouble and trouble not in self._reported:
+            self._reported.add(trouble)
+            self._emit(NoticeGiven(Level.ERROR, trouble, self._clock(), EXIT_UNWRITTEN))
+
+    # -- the run and its end
+
+    @contextmanager
+    def recording(self) -> Iterator[RunPlan]:
+        """Within this context, seconds are written to the timeline. Returns the plan for the engine, with the prefix of
+        Locust's files. The caller sets `outcome` inside; the files are published at the end.
+
+        If a folder is not writable, that is reported at once, and the run continues for its figures.
+        """
+        names, at = (self.name, self.stem), self._clock()
+        files = self._files = RunFiles(
+            self.plan, self.settings, self.folder, names, self._monitor.nodes, at, self._report
+        )
+        self._cluster.watch.begin_run()
+        used_before = self._monitor.watch_use()
+        self._thresholds.begin()
+        try:
+            try:
+                yield replace(self.plan, csv_prefix=files.prefix)
+            finally:
+                files.close()
+                self._watch_use = self._monitor.watch_use().since(used_before)
+            if self.outcome is not None:
+                self.outcome = files.publish(self.outcome)
+        finally:
+            files.remove_staging()
+
+    def result(
+        self,
+        verification: Verification | None,
+        registry: tuple[str, ...],
+        *,
+        reads_verdict: ReadsVerdict | None = None,
+        ended_as_meant: bool = False,
+        interrupted: bool = False,
+    ) -> ScenarioResult:
+        """Make the run's result, without writing it.
+
+        Args:
+            verification: the verification of its writes; None if there was none.
+            registry: the tier's file of keys.
+            reads_verdict: the verdict on reads of registers; None if reads were not checked.
+            ended_as_meant: whether stopping was the planned end of a run without a duration.
+            interrupted: whether the program was ended meanwhile.
+        """
+        assert self.outcome is not None
+        aborted = self._thresholds.aborted or self._full
+        outcome = self.outcome
+        if ended_as_meant and not aborted:
+            outcome = replace(outcome, stopped_early=False)
+        began = outcome.started - self.plan.warmup_s
+        written_bytes = self.plan.payload_bytes if outcome.writes_ok else 0
+        result = ScenarioResult(
+            name=self.name,
+            scenario="" if self.name == self.plan.scenario else self.plan.scenario,
+            tier=self.settings.tier,
+            users=self.plan.users,
+            duration_s=outcome.ended - outcome.started,
+            payload_bytes=self.plan.value_bytes,
+            entries_before=self.entries_before,
+            outcome=outcome,
+            elections=tuple(self.account.elections),
+            returns=tuple(self.account.returns),
+            outages=self.account.outages(began, outcome.ended),
+            availability=self._nodes_availability(outcome, checked=reads_verdict is not None),
+            verification=verification,
+            reads_verdict=reads_verdict,
+            payload_kind=self.plan.payload_kind if self.plan.write_share > 0 else None,
+            files=(*(str(file) for file in outcome.files), *registry),
+            rate=self.plan.rate,
+            request_timeout_s=self.plan.request_timeout_s,
+            reads=self.plan.reads if self.plan.target is Target.ANY else None,
+            rate_changes=tuple(RateChange(at - outcome.started, rate) for at, rate in self._rates),
+            warmup_s=self.plan.warmup_s,
+            generator=self._use.use(),
+            watch=self._watch_use,
+            generator_bound=self._bound.verdict,
+            note=_note(outcome, aborted),
+            faults=self.faults.as_results(began),
+            fault_schedule=written(self.faults.schedule),
+            node_metrics=self._node_metrics(outcome),
+            fsync=self._cluster.fsync,
+            remarks=tuple(text for least, text in self._cluster.system.facts.remarks.items() if written_bytes >= least),
+            strict=self.settings.strict,
+            strict_reads=self.settings.check_reads == "strict",
+            troubles=(INTERRUPTED,) if interrupted and outcome.stopped_early else (),
+        )
+        return replace(result, thresholds=self._thresholds.final(result))
+
+    def _node_metrics(self, outcome: RunOutcome) -> tuple[NodeMetrics, ...]:
+        began, ended = outcome.started - self.plan.warmup_s, outcome.ended
+        found = {node: self._monitor.metrics.activity_in_run(node, began, ended) for node in self._monitor.nodes}
+        return tuple(NodeMetrics(node, activity) for node, activity in found.items() if activity is not None)
+
+    def save(self, result: ScenarioResult, own: ScenarioResult | None = None, *, again: bool = False) -> ScenarioResult:
+        """Write the files about the whole run; returns the result with their names. Problems become notices and don't
+        affect the result.
+
+        Args:
+            result: of all repeated runs so far, for the output folder.
+            own: the result of this run alone, for its own folder, if that is different.
+            again: the files were already written, and the result has changed.
+        """
+        result = replace(result, run_id=self.folder.id if self.folder is not None else "")
+        try:
+            if self.is_step:
+                lost = write_lost(self.settings.output_dir, result.tier, self.stem, result.verification)
+                result = replace(result, files=(*result.files, *([str(lost)] if lost is not None else [])))
+            else:
+                result = save_result(result, self.settings, self._cluster.summary())
+        except ResultsError as error:
+            self._report(str(error))
+        result = self._with_troubles(result)
+        self.keep(result if own is None else self._with_troubles(replace(own, run_id=result.run_id)))
+        invalid = self.outcome.invalid if self.outcome is not None else ""
+        if invalid and not again:
+            text = f"{self.plan.scenario}: the figures are invalid: {invalid}"
+            self._emit(NoticeGiven(Level.ERROR, text, self._clock()))
+        return result
+
+    def _with_troubles(self, result: ScenarioResult) -> ScenarioResult:
+        """The result with the files that could not be written."""
+        unwritten = [ExitReason(EXIT_UNWRITTEN, text) for text in sorted(self._reported)]
+        return replace(result, troubles=tuple(dict.fromkeys((*result.troubles, *unwritten))))
+
+    def keep(self, own: ScenarioResult) -> None:
+        """Complete the run's own folder."""
+        self.own = own
+        if self.folder is None or (self.folder.manifest.complete and self.folder.removed):
+            return
+        try:
+            files = tuple(str(path) for path in sorted(self.folder.path.glob("[!.]*")))
+            save_result(replace(own, files=files), self.settings, self._cluster.summary(), self.folder.path)
+            # a drill's run is complete when its rounds are written
+            self.folder.update(**measured(own), complete=self.name != DRILL_NAME or self.folder.manifest.complete)
+        except ResultsError as error:
+            self._report(str(error))
+
+
+def _note(outcome: RunOutcome, aborted: str) -> str:
+    notes = ["stopped early"] if outcome.stopped_early else []
+    if aborted:
+        notes.append(aborted)
+    if outcome.invalid:
+        notes.append(f"INVALID: {outcome.invalid}")
+    return "; ".join(notes)

@@ -1,0 +1,361 @@
+"""The cluster in use, with everything that belongs to it: its nodes, their monitor, faults, and this program's data.
+
+Created when the nodes' addresses are known, and closed as a whole, including the demo cluster's processes.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+
+from confman_tui.clients.addresses import is_loopback, parse_node
+from confman_tui.clients.api import KeyReadOnlyError
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
+from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
+from confman_tui.cluster.states import ClusterView
+from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S, WatchPace
+from confman_tui.core import paths
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, UsageError
+from confman_tui.faults.control import DemoControl
+from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.users_nodes import UsersNodes
+from confman_tui.load.engine import Engine
+from confman_tui.observer.messages import ObserverOptions
+from confman_tui.session.events import ConfigurationChanged, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
+from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorWatch
+from confman_tui.session.monitors.incidents import IncidentTracker
+from confman_tui.session.monitors.read_check import ReadCheck, pace_of
+from confman_tui.session.target.dataset import Dataset
+from confman_tui.session.target.existing_data import ExistingData
+from confman_tui.session.target.finding import ClusterFound
+from confman_tui.settings import Settings
+from confman_tui.settings.fault_kinds import HURTING, FaultKind
+from confman_tui.settings.fault_means import FaultMeans
+from confman_tui.settings.options import BY_NAME
+from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.setting import WATCH
+from confman_tui.settings.tiers import BEGINNING
+from confman_tui.systems import CONFMAN, SYSTEMS
+from confman_tui.systems.interface import System
+
+MakeDemo = Callable[[Settings], DemoControl]
+"""Creates the demo cluster from the settings, without starting it; raises UsageError. The command line passes this in,
+so that nothing else depends on the demo cluster."""
+
+DEMO_READY_S, DEMO_LOOK_S = 6.0, 0.3
+"""How long the demo cluster may take before polling begins anyway and shows what is missing; and how often to check for
+a stop meanwhile."""
+ASK_TIMEOUT_S = 5.0
+"""Time limit of requests that are not part of the load; ``--request-timeout`` if that is longer."""
+DATA_TIMEOUT_S = 60.0
+"""The same for seeding and removing data, where many requests at once may have to wait for each other. They are given
+up earlier if another node leads."""
+MOST_PROBE_TIMEOUT_S = 10.0
+"""A probe write's deadline is ``--request-timeout``, but at most this."""
+FIRST_POLLS_S = 2.0
+"""How long to wait for the first poll of each node before waiting for a leader."""
+PROGRESS_EVERY_S = 0.5
+"""Seconds between two events of the wait for a leader."""
+
+
+async def start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
+    """Start the demo cluster and wait until it is ready or a stop comes.
+
+    Raises:
+        UsageError: a port or the data folder can't be used.
+    """
+    try:
+        return await _start_demo(make, settings, stop)
+    except UsageError:
+        if settings.demo_ports:
+            raise
+        # Another program may have taken a port just after it was seen free. Choosing anew avoids it.
+        return await _start_demo(make, settings, stop)
+
+
+async def _start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
+    demo = await asyncio.to_thread(make, settings)
+    try:
+        await asyncio.to_thread(demo.start)
+        # Polls begin once its nodes answer, since refused connections during their start are no news.
+        ends = asyncio.get_running_loop().time() + DEMO_READY_S
+        while not stop.is_set() and (left := ends - asyncio.get_running_loop().time()) > 0:
+            if await asyncio.to_thread(demo.wait_ready, min(left, DEMO_LOOK_S)):
+                break
+    except BaseException:
+        demo.stop()
+        raise
+    return demo
+
+
+class Connection:
+    """Belongs to one event loop."""
+
+    def __init__(
+        self,
+        settings: Settings,
+        found: ClusterFound,
+        demo: DemoControl | None,
+        engine: Engine,
+        emit: Sink,
+        stop: asyncio.Event,
+        clock: Clock,
+        ending: asyncio.Event | None = None,
+    ) -> None:
+        """
+        Args:
+            settings: what was asked for.
+            found: its nodes, and what they are.
+            demo: the demo cluster's processes, if it is used.
+            engine: gets the leader and the nodes that serve reads as targets of its requests.
+            emit: takes the events.
+            stop: set when the present activity must end.
+            clock: the clock for all times.
+            ending: set when the program must end; None: never.
+        """
+        self.nodes = nodes = found.nodes
+        self.found = found
+        self.demo = demo
+        self._settings = settings
+        self._engine = engine
+        self._emit = emit
+        self._stop = stop
+        self._clock = clock
+        self._users_nodes: UsersNodes | None = None
+        host = parse_node(settings.host)
+        self.entry = host if host in nodes else nodes[0]
+        """The cluster's entry address."""
+        timeout_s = self.request_timeout_s
+        options = TlsOptions.of(settings)
+        self.insecure = options.insecure and needs_tls(nodes)
+        """Whether certificates of nodes are not checked."""
+        # What reads ask for is only for those that are measured.
+        access = replace(found.access, consistency="")
+        asking = partial(ConfmanClient, self.secret, nodes=nodes, tls=context_for(nodes, options), access=access)
+        self.client = asking(timeout_s=max(ASK_TIMEOUT_S, timeout_s))
+        self._data_client = asking(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
+        watching = ObserverOptions(
+            nodes,
+            self.secret,
+            WatchPace(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
+            probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MOST_PROBE_TIMEOUT_S),
+            tls=options,
+            registers=pace_of(settings),
+            metrics=not settings.no_metrics,
+            access=found.access,
+        )
+        self.monitor = Monitor(watching, emit, self.on_view, clock)
+        for client in (self.client, self._data_client):
+            client.know_others(self.monitor.machine.names.others)
+        self.watch = GeneratorWatch(self._cpu_meter(), self.monitor.take_loop_lag, emit, clock=clock)
+        self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock)
+        self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
+        self.dataset = (ExistingData if settings.read_only else Dataset)(
+            settings, self._data_client, self.monitor, emit, stop, clock, ending
+        )
+
+    @property
+    def system(self) -> System:
+        """What the nodes are."""
+        return SYSTEMS[self.found.access.system]
+
+    @property
+    def request_timeout_s(self) -> float:
+        """How long the load waits for an answer, in seconds."""
+        return self._settings.request_timeout_s or self.system.facts.request_timeout_s
+
+    @property
+    def fsync(self) -> bool | None:
+        """Whether the embedded cluster's nodes wait for their disks; None on any other cluster."""
+        return self._settings.demo_fsync if self.demo is not None and self.system is CONFMAN else None
+
+    @property
+    def secret(self) -> str:
+        """The API key, for a system that takes one; the default one is Confman's."""
+        key = self._settings.api_key
+        is_for_it = self.system is CONFMAN or key != BY_NAME["api-key"].default
+        return key if self.system.facts.takes_key and is_for_it else ""
+
+    def _cpu_meter(self) -> CpuMeter:
+        demo, engine = self.demo, self._engine
+        return CpuMeter(
+            self.nodes,
+            own_pids=(lambda: demo.pids) if demo is not None else None,
+            answering=self.monitor.answering,
+            load_thread=lambda: engine.thread_id,
+        )
+
+    @property
+    def _nodes_in_turn(self) -> tuple[str, ...]:
+        """The nodes starting with the entry, in the order in which users are assigned."""
+        first = self.nodes.index(self.entry)
+        return (*self.nodes[first:], *self.nodes[:first])
+
+    def _fault_injector(self) -> FaultInjector:
+        nodes, clock, answering, demo = self.nodes, self._clock, self.monitor.answering, self.demo
+        means = self._means = FaultMeans.of(vars(self._settings), demo=demo is not None)
+        if demo is not None:
+            return FaultInjector(nodes, demo, answering, means, ended=lambda: demo.ended, clock=clock)
+        logs = paths.needed_folder(paths.state_dir())
+        self._users_nodes = UsersNodes(nodes, means, logs, self.monitor.machine.names.own_name, clock)
+        return FaultInjector(nodes, self._users_nodes, answering, means, clock=clock)
+
+    # -- what the monitor calls
+
+    def on_view(self, view: ClusterView) -> None:
+        """A poll ended."""
+        if self.demo is not None and len(view.answering) < len(self.nodes):
+            for ended in self.demo.take_ended():
+                notice = NoticeGiven(Level.ERROR, ended.sentence, self._clock(), node=ended.node, word=ended.word)
+                self._emit(notice)
+        self._engine.set_targets(view.leader, view.ready, self._nodes_in_turn, self.monitor.machine.names.others)
+
+    # -- life
+
+    async def begin(self) -> None:
+        """Poll the nodes until one leads, and check the API key there; returns soon after a stop.
+
+        Raises:
+            ClusterError: a node is not a Confman node, its certificate is not accepted, there was no leader within
+                ``--wait``, or the key was refused.
+        """
+        if self.insecure:
+            text = "--insecure: certificates of nodes are not checked, so anyone in between can read the API key"
+            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+        with contextlib.suppress(StoppedError):
+            await unless_stopped(self._begin(), self._stop)
+
+    async def _begin(self) -> None:
+        await self.monitor.start()
+        self.watch.start()
+        await self.monitor.wait_all_polled(FIRST_POLLS_S)
+        self.monitor.refuse_foreign()
+        if self._settings.command == WATCH:
+            return
+        leader = await self.wait_for_leader(Phase.FINDING)
+        if leader is not None:
+            await self.client.list_namespaces(leader)
+
+    async def wait_for_leader(self, phase: Phase = Phase.WAITING) -> str | None:
+        """The serving leader; waits up to ``--wait`` for it and shows the progress. None after a stop.
+
+        Args:
+            phase: the phase in which the wait is shown. `Phase.WAITING` begins only if the wait takes more than a
+                moment.
+
+        Raises:
+            ClusterError: there was no leader within that time; the text has each node's state. In `Phase.FINDING` also:
+                a node is no Confman, or its certificate does not fit.
+        """
+        monitor, wait_s, stop = self.monitor, self._settings.wait_s, self._stop
+        began, announced = self._clock(), phase is not Phase.WAITING
+        while monitor.view.leader is None and not stop.is_set():
+            if phase is Phase.FINDING:
+                # a node whose first answer was late, or was none, may turn out to be something else
+                monitor.refuse_foreign()
+            waited = self._clock() - began
+            if waited >= wait_s:
+                raise ClusterError(f"no leader within {wait_s:g} s: {monitor.describe()}")
+            if waited > PROGRESS_EVERY_S:
+                if not announced:
+                    self._emit(PhaseChanged(phase, self._clock()))
+                    announced = True
+                self._emit(ProgressMade(phase, round(waited), round(wait_s), 0.0, wait_s - waited))
+            await monitor.wait_for(
+                lambda view: view.leader is not None or stop.is_set(), min(PROGRESS_EVERY_S, wait_s - waited)
+            )
+        return monitor.view.leader
+
+    async def count_entries(self) -> int | None:
+        """The number of entries on the cluster; the count continues through elections. None after a stop.
+
+        Raises:
+            ClusterError: no leader within ``--wait``, or the cluster did not answer.
+        """
+        if await self.wait_for_leader() is None:
+            return None
+        requests = LeaderRequests(lambda: self.monitor.view.leader, self._stop)
+
+        async def count(node: str) -> int:
+            # The view may be some polls old, and name a leader that has just been restarted.
+            await self.client.check_leads(node)
+            try:
+                return await self.client.count_entries(node)
+            except KeyReadOnlyError:  # this user may see only the benchmark's keys
+                return await self.client.count_entries(node, BEGINNING)
+
+        try:
+            return await requests.do(count)
+        except StoppedError:
+            return None
+
+    @property
+    def data_is_temporary(self) -> bool:
+        """Whether all data is removed with the cluster itself."""
+        return self.demo is not None and self._settings.demo_data is None
+
+    def summary(self) -> dict[str, object]:
+        """``nodes``, ``leader``, ``term`` and ``system`` for the JSON documents, and ``insecure`` if set."""
+        view = self.monitor.view
+        summary: dict[str, object] = {"nodes": list(self.nodes), "leader": view.leader, "term": view.term}
+        summary["system"] = self.found.title
+        return {**summary, "insecure": True} if self.insecure else summary
+
+    def _possible_faults(self) -> tuple[FaultKind, ...]:
+        means, near = self._means, all(map(is_loopback, self.nodes))
+        return tuple(kind for kind in HURTING if not means.why_not(kind) and (near or kind in means.commands))
+
+    def configuration(self, settings: Settings) -> ConfigurationChanged:
+        """The configuration of the next runs according to these settings."""
+        tier, ours = self.dataset.tier, self.demo is not None
+        return ConfigurationChanged(
+            tier=tier.name,
+            namespaces=tier.namespaces,
+            keys_per_namespace=tier.keys_per_namespace,
+            payload_bytes=settings.payload_bytes,
+            users=settings.users,
+            duration_s=settings.duration_s,
+            rate=settings.rate,
+            entry=self.entry,
+            nodes=self.nodes,
+            demo=ours,
+            faults=self._possible_faults(),
+            user_steps=settings.user_steps,
+            payload_steps=settings.payload_steps,
+            warmup_s=settings.warmup_s,
+            repeat=settings.repeat,
+            reads=Reads(settings.reads),
+            fsync=ours and settings.demo_fsync,
+            insecure=self.insecure,
+            system=self.found.title,
+        )
+
+    async def leave(self) -> None:
+        """End everything that belongs to it: polls, connections, pauses of nodes, the demo cluster's processes."""
+        self.incidents.injector.resume_all()
+        if self._users_nodes is not None:
+            # while the nodes are still polled, which shows what a command did
+            for left in await asyncio.to_thread(self._users_nodes.close):
+                self._emit(NoticeGiven(Level.ERROR, left.sentence, self._clock(), calls_for=EXIT_UNAVAILABLE))
+        await self.watch.stop()
+        await self.monitor.stop()
+        self.dataset.close()
+        await self.client.aclose()
+        await self._data_client.aclose()
+        if self.demo is not None:
+            await asyncio.to_thread(self.demo.stop)
+
+    def abandon(self) -> None:
+        """Resume paused nodes and end the demo cluster at once, without waiting for anything else. Any thread."""
+        with contextlib.suppress(Exception):
+            self.incidents.injector.resume_all()
+        with contextlib.suppress(Exception):
+            if self.demo is not None:
+                self.demo.stop(0.5)

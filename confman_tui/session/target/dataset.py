@@ -1,0 +1,322 @@
+"""The benchmark's data on the cluster: reserves a tier, seeds it, restores it and removes it.
+
+It runs the cluster package's seeding and removal, with the present leader, progress events and a way to stop.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from collections.abc import Awaitable, Callable
+from dataclasses import replace
+from pathlib import Path
+
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.clients.stopping import unless_stopped
+from confman_tui.core import paths
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import EXIT_UNWRITTEN, ClusterError, UsageError
+from confman_tui.results.files.output_folder import ResultsError, os_error_text
+from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase, ProgressMade, Sink
+from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.settings import Settings
+from confman_tui.settings.tiers import PROBE_NAMESPACE, SHARED_NAMESPACES, TIERS, is_of_tier, namespaces_of
+from confman_tui.workloads.data import key_registry, removal, seeding
+from confman_tui.workloads.data.lease import STOPPED_WITHIN_S, Lease
+from confman_tui.workloads.data.removal import Survey
+from confman_tui.workloads.data.space import Space
+
+PROGRESS_EVERY_S = 0.1
+"""Least seconds between two events about the same progress."""
+SPACE_WITHIN_S = 5.0
+"""How long to wait for the nodes to tell their quota."""
+SURE_S = 0.5
+"""Least seconds before the remaining time is estimated, since the first write takes longer than the others."""
+
+
+class Progress:
+    """Turns counts into `ProgressMade` events with a rate and the time left."""
+
+    def __init__(self, activity: Phase, emit: Sink) -> None:
+        self._activity = activity
+        self._emit = emit
+        self._began = self._emitted_at = time.monotonic()
+        self._first: int | None = None
+
+    def __call__(self, done: int, total: int) -> None:
+        """Report that ``done`` of ``total`` are done."""
+        at = time.monotonic()
+        if self._first is None:
+            self._first = done
+        if done < total and at - self._emitted_at < PROGRESS_EVERY_S:
+            return
+        self._emitted_at = at
+        elapsed = at - self._began
+        rate = (done - self._first) / elapsed if elapsed > 0 else 0.0
+        left = (total - done) / rate if rate > 0 and elapsed >= SURE_S else None
+        self._emit(ProgressMade(self._activity, done, total, rate, left))
+
+
+class Dataset:
+    """The data of one tier on one cluster."""
+
+    def __init__(
+        self,
+        settings: Settings,
+        client: ConfmanClient,
+        monitor: Monitor,
+        emit: Sink,
+        stop: asyncio.Event,
+        clock: Clock,
+        ending: asyncio.Event | None = None,
+    ) -> None:
+        self.settings = settings
+        self.tier = TIERS[settings.tier]
+        self.keys: tuple[tuple[str, str], ...] = ()
+        """The seeded (namespace, key) pairs, and those added by `fill`."""
+        self.seeded_bytes = 0
+        """Size of the seeded values."""
+        self._seeded_keys: tuple[tuple[str, str], ...] = ()
+        """Only the seeded pairs, while there are added ones."""
+        self.seeded = False
+        """Whether all of the tier's keys exist."""
+        self.dirty = False
+        """Whether the cluster may have any of this program's data."""
+        self._client = client
+        self._monitor = monitor
+        self._emit = emit
+        self._stop = stop
+        self._ending = ending or asyncio.Event()
+        """Set when the program ends: work that may continue after a stop is then stopped, too."""
+        self._clock = clock
+        self._lease: Lease | None = None
+        self._leftovers: tuple[str, ...] = ()
+        self.registry_files: tuple[str, ...] = ()
+        self.before_removing: Callable[[], Awaitable[None]] | None = None
+        """Called before entries that runs have written are removed."""
+
+    @property
+    def namespaces(self) -> tuple[str, ...]:
+        """The tier's namespaces."""
+        return namespaces_of(self.tier)
+
+    def _leader(self) -> str | None:
+        return self._monitor.view.leader
+
+    @property
+    def usual_bytes(self) -> int:
+        """Size of the tier's seeded values, unless a series needs another."""
+        return self.tier.value_bytes or self.settings.payload_bytes
+
+    async def space(self) -> Space:
+        """What is left of the cluster's quota, which the nodes tell among their metrics."""
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(SPACE_WITHIN_S):
+                return await Space.on(self._client, () if self.settings.no_metrics else self._monitor.view.answering)
+        return Space()
+
+    async def claim(self) -> None:
+        """Reserve the tier of this cluster; raises ClusterError that names its user if it is taken."""
+        self._lease = await self._acquire(self.tier.name)
+        self.dirty = True
+
+    async def _acquire(self, tier: str) -> Lease:
+        folder = paths.needed_folder(paths.runtime_dir())
+        try:
+            return await Lease.acquire(self._client, self._leader, self._monitor.nodes, tier, folder)
+        except OSError as error:
+            raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
+
+    async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
+        """Find this program's data on the cluster, of the requested tier or of all. `remove_leftovers` removes the free
+        namespaces.
+
+        Args:
+            claimed_elsewhere: include tiers claimed by programs on other machines, which may or may not still run.
+        """
+        node = self._leader() or self._monitor.live()[0]
+        seen = await removal.survey(self._client, node, claimed_elsewhere=claimed_elsewhere)
+        if (tier := self.settings.clean_tier) is not None:
+            free = tuple(name for name in seen.free if is_of_tier(name, tier))
+            seen = replace(seen, free=free, used=tuple(one for one in seen.used if one.tier == tier))
+        self._leftovers = seen.free
+        return seen
+
+    async def announce_leftovers(self) -> None:
+        """Report data of others and of earlier runs, once, before seeding."""
+        mine = self._lease.namespace if self._lease is not None else ""
+        seen = await self.survey(claimed_elsewhere=False)
+        if seen.others:
+            text = f"the cluster holds {seen.others} of others; the benchmark writes under bench-{self.tier.name}-…"
+            self._emit(NoticeGiven(Level.INFO, text, self._clock()))
+        self._leftovers = tuple(name for name in seen.free if name != mine and name not in SHARED_NAMESPACES)
+        if self._leftovers:
+            self._emit(LeftoversFound(self._leftovers))
+
+    async def remove_leftovers(self) -> None:
+        """Remove the free namespaces found by `survey`, except this program's own seeded data."""
+        own = set(self.namespaces) if self.seeded else set()
+        removed = tuple(name for name in self._leftovers if name not in own)
+        await removal.remove(self._client, self._leader, removed, Progress(Phase.CLEANING, self._emit), self._stop)
+        if self._stop.is_set():
+            text = "stopped: data of earlier runs is still there"
+            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+            return
+        kept = len(self._leftovers) - len(removed)
+        self._leftovers = ()
+        self._emit(LeftoversFound(()))
+        self._emit(
+            NoticeGiven(
+                Level.INFO,
+                f"{len(removed)} namespaces of earlier runs removed"
+                + (f"; {kept} are in use by this run and go at its end" if kept else ""),
+                self._clock(),
+            )
+        )
+
+    async def seed(self, payload_bytes: int | None = None) -> None:
+        """Write the tier's keys, with values of the configured or another size, and the registry file. After a stop, it
+        counts as unseeded. Raises UsageError if they would not fit."""
+        (await self.space()).check("seeding", self.tier.keys, payload_bytes or self.usual_bytes)
+        self.dirty = True
+        self._seeded_keys = ()
+        self.seeded_bytes = payload_bytes or self.usual_bytes
+        keys = await seeding.seed(
+            self._client,
+            self._leader,
+            self.tier,
+            self.seeded_bytes,
+            Progress(Phase.SEEDING, self._emit),
+            self._stop,
+        )
+        self.seeded = not self._stop.is_set()
+        self.keys = tuple(keys)
+        if self.seeded:
+            self._write_registry()
+
+    def _write_registry(self) -> None:
+        path = Path(self.settings.output_dir) / f"{self.tier.name}-key-registry.json"
+        try:
+            key_registry.write_registry(path, self.keys)
+            self.registry_files = (str(path),)
+        except (OSError, ResultsError) as error:
+            text = str(error) if isinstance(error, ResultsError) else f"{path} can't be written: {os_error_text(error)}"
+            self._emit(NoticeGiven(Level.ERROR, text, self._clock(), EXIT_UNWRITTEN))
+
+    async def reset(self) -> None:
+        """Restore the state after `seed`, or after `fill`, by removing what scenarios have written."""
+        await self._reset(self._stop)
+
+    async def _reset(self, stop: asyncio.Event) -> None:
+        await self._before_removing()
+        try:
+            await seeding.reset_to_seeded(
+                self._client,
+                self._leader,
+                self.namespaces,
+                self.keys,
+                self.seeded_bytes,
+                Progress(Phase.CLEANING, self._emit),
+                stop,
+            )
+            await self.remove_spent_probe_keys()
+        except ClusterError:
+            self.seeded = False  # some seeded entries may be missing: the next run seeds again
+            if not stop.is_set():
+                raise
+
+    async def reseed(self, payload_bytes: int) -> None:
+        """Remove all data and seed again with values of this size. After a stop, it counts as unseeded.
+
+        Cheaper than `reset` for large values, because nothing is read.
+        """
+        await self._remove(self.namespaces, self._stop)
+        await self.remove_spent_probe_keys()
+        if not self._stop.is_set():
+            await self.seed(payload_bytes)
+
+    async def fill(self, count: int) -> None:
+        """Write ``count`` additional entries, which are then read like the seeded ones; fewer after a stop."""
+        (await self.space()).check("seeding", count, self.seeded_bytes)
+        self._seeded_keys = self._seeded_keys or self.keys
+        more = await seeding.fill(
+            self._client,
+            self._leader,
+            self.namespaces,
+            count,
+            self.seeded_bytes,
+            Progress(Phase.SEEDING, self._emit),
+            self._stop,
+        )
+        self.keys = (*self.keys, *more)
+
+    async def remove_filled(self) -> None:
+        """Remove the entries written by `fill`, even after a stop."""
+        if self._seeded_keys:
+            self.keys, self._seeded_keys = self._seeded_keys, ()
+            await self._reset(self._ending)
+
+    async def remove_spent_probe_keys(self) -> None:
+        # Only these, because programs on other tiers share the namespace, and the probe still writes there.
+        await removal.remove_keys(
+            self._client, self._leader, PROBE_NAMESPACE, self._monitor.observer.is_spent_key, self._stop
+        )
+
+    async def change_tier(self, name: str) -> None:
+        """Reserve the other tier and clean the present one. After a stop, the present tier stays reserved but unseeded.
+
+        Raises:
+            ClusterError: the other tier is in use, or the cluster accepts no writes; the present tier stays as it is.
+        """
+        if name != self.tier.name:
+            # Before anything is removed, so that a refused claim changes nothing.
+            try:
+                other = await unless_stopped(self._acquire(name), self._stop)
+            except StoppedError:
+                return
+            try:
+                await self._remove(self.namespaces, self._stop)
+                await self.remove_spent_probe_keys()
+                if self._stop.is_set():
+                    await other.release(self._client, self._leader, within_s=STOPPED_WITHIN_S)
+                    return
+                await self.release()
+            except BaseException:
+                await asyncio.shield(other.release(self._client, self._leader))
+                raise
+            self._lease = other
+            self.settings = replace(self.settings, tier=name)
+            self.tier = TIERS[name]
+            self.keys, self.registry_files = (), ()
+
+    async def _remove(self, namespaces: tuple[str, ...], stop: asyncio.Event) -> None:
+        await self._before_removing()
+        self.seeded = False
+        await removal.remove(self._client, self._leader, namespaces, Progress(Phase.CLEANING, self._emit), stop)
+
+    async def _before_removing(self) -> None:
+        if self.before_removing is not None:
+            await self.before_removing()
+
+    async def clean(self) -> None:
+        """Remove all of this program's data: the namespaces of the tier and of the probe, and the lease."""
+        await self._remove((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
+        await self.release()
+        self.dirty = False
+        if words := self._client.system.facts.after_cleaning:
+            self._emit(NoticeGiven(Level.INFO, words, self._clock()))
+
+    async def release(self) -> None:
+        """Release the tier, whatever happens to the data."""
+        lease, self._lease = self._lease, None
+        if lease is not None:
+            await lease.release(self._client, self._leader)
+
+    def close(self) -> None:
+        """Release only the claim on this machine, without a request to the cluster."""
+        lease, self._lease = self._lease, None
+        with contextlib.suppress(ClusterError):
+            if lease is not None:
+                lease.forget()

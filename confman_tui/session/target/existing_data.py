@@ -1,0 +1,101 @@
+"""Existing data of the cluster that is only read (``--namespace`` with ``--read-only``): nothing is ever seeded,
+written, claimed or removed."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+
+from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.clients.stopping import unless_stopped
+from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.session.events import Phase
+from confman_tui.session.target.dataset import Dataset, Progress
+from confman_tui.settings.scenarios import by_name
+from confman_tui.workloads.data.removal import Survey
+
+MOST_KEYS = 1_000_000
+"""Most keys to choose from, which take some 200 MB."""
+
+
+class ExistingData(Dataset):
+    """The entries of the namespaces named by the user. Operations that would change them are refused."""
+
+    @property
+    def namespaces(self) -> tuple[str, ...]:
+        """The named namespaces."""
+        return self.settings.namespaces
+
+    async def claim(self) -> None:
+        """Does nothing: a reader need not keep others out."""
+
+    async def announce_leftovers(self) -> None:
+        """Does nothing: leftovers could not be removed anyway."""
+
+    async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
+        """Empty: this program has no data there."""
+        return Survey("", (), ())
+
+    async def seed(self, payload_bytes: int | None = None) -> None:
+        """Find the existing keys; after a stop they stay unknown.
+
+        Raises:
+            ClusterError: a namespace has no entries, or there are more than a million.
+        """
+        keys: list[tuple[str, str]] = []
+        progress = Progress(Phase.SEEDING, self._emit)
+        with contextlib.suppress(StoppedError):
+            for number, name in enumerate(self.namespaces):
+                progress(number, len(self.namespaces))
+                found = await unless_stopped(self._keys_of(name, MOST_KEYS - len(keys)), self._stop)
+                if not found:
+                    raise ClusterError(f"--namespace {name}: the cluster holds no entry in it")
+                keys += found
+        self.seeded = not self._stop.is_set()
+        self.keys = tuple(keys) if self.seeded else ()
+
+    async def _keys_of(self, name: str, most: int) -> list[tuple[str, str]]:
+        node = self._leader() or self._monitor.live()[0]
+        found: list[tuple[str, str]] = []
+        async with contextlib.aclosing(self._client.each_entry(node, name)) as entries:
+            async for entry in entries:
+                if len(found) >= most:
+                    raise ClusterError(f"--namespace: more than {MOST_KEYS:,} keys; name fewer namespaces")
+                found.append((name, entry.key))
+        return found
+
+    async def remove_leftovers(self) -> None:
+        """Raises UsageError."""
+        raise UsageError("--read-only: nothing is removed from this cluster")
+
+    async def reset(self) -> None:
+        """Raises UsageError."""
+        raise UsageError("--read-only: the data stays as it is")
+
+    async def reseed(self, payload_bytes: int) -> None:
+        """Raises UsageError."""
+        raise UsageError("--read-only: the data stays as it is, so that payloads can't be varied")
+
+    async def fill(self, count: int) -> None:
+        """Raises UsageError."""
+        raise UsageError("--read-only: no entries are added")
+
+    async def remove_filled(self) -> None:
+        """Does nothing: no entries were added."""
+
+    async def change_tier(self, name: str) -> None:
+        """Raises UsageError."""
+        raise UsageError("--read-only: no tier is seeded; the keys of --namespace are read")
+
+    async def clean(self) -> None:
+        """Does nothing: this program has no data there."""
+
+
+def refuse_writes(read_only: bool, names: Sequence[str]) -> None:
+    """Raise UsageError if nothing may be written but one of these scenarios writes."""
+    writing = [name for name in names if read_only and by_name(name).write_share > 0]
+    if writing:
+        raise UsageError(
+            f"--read-only: {', '.join(writing)} {'writes' if len(writing) == 1 else 'write'}; "
+            "only read-1u and read-10u can be run"
+        )

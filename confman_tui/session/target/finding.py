@@ -1,0 +1,85 @@
+"""Which cluster is meant: its nodes, what they are, and as whom they are asked."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import partial
+
+from confman_tui.clients.addresses import check_resolves, default_nodes, parse_node, parse_nodes
+from confman_tui.clients.detection import Found, find_system
+from confman_tui.clients.tls import TlsOptions, context_for
+from confman_tui.core import event_loop
+from confman_tui.core.errors import UsageError
+from confman_tui.settings import Settings
+from confman_tui.settings.options import BY_NAME
+from confman_tui.settings.values.numbers import size_words
+from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, SYSTEMS
+from confman_tui.systems.interface import Access, Account
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterFound:
+    """The nodes, and what they are."""
+
+    nodes: tuple[str, ...]
+    """Base URLs."""
+    access: Access = CONFMANS_ACCESS
+    version: str = ""
+    """Of the nodes' program; empty where it is not known."""
+    assumed: bool = False
+    """Whether no node has answered yet, so that they may be another system."""
+
+    @property
+    def title(self) -> str:
+        """The system with its version."""
+        return f"{SYSTEMS[self.access.system].facts.title} {self.version}".strip()
+
+
+def nodes_of(settings: Settings) -> tuple[str, ...]:
+    """The nodes that ``--nodes`` or ``--host`` name, or the system's default ones; raises UsageError when one is
+    malformed."""
+    host, given = settings.host, settings.host != BY_NAME["host"].default
+    if not given and settings.system in SYSTEMS:
+        host = f"http://127.0.0.1:{SYSTEMS[settings.system].facts.ports[0]}"
+    host = parse_node(host)
+    nodes = parse_nodes(settings.nodes) if settings.nodes is not None else default_nodes(host)
+    if given and host not in nodes:
+        raise UsageError(
+            f"--host {host} is not among --nodes {','.join(nodes)}: name it there too, or leave --host out"
+        )
+    return nodes
+
+
+async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> ClusterFound:
+    """The nodes, and what they are.
+
+    Args:
+        settings: name them, and the system.
+        demo: the nodes of the demo cluster, which is Confman unless another system is named; empty: it is not used.
+
+    Raises:
+        UsageError: a node is malformed or does not resolve, or a setting does not fit the system.
+        ClusterError: the nodes are none of the known systems.
+    """
+    nodes = demo or nodes_of(settings)
+    if not demo:
+        for node in nodes:
+            await event_loop.in_daemon_thread(partial(check_resolves, node))
+    known = SYSTEMS.get(settings.system, CONFMAN if demo else None)
+    tls = context_for(nodes, TlsOptions.of(settings))
+    found = Found(known) if known is CONFMAN else await find_system(nodes, tls, (known,) if known else SYSTEMS.values())
+    system = found.system if found is not None else known or CONFMAN
+    facts = system.facts
+    if settings.user and facts.takes_key:
+        raise UsageError(f"--user is for systems with users; these nodes are {facts.title}, which takes an API key")
+    if settings.consistency and settings.consistency not in facts.consistencies:
+        offered = f"offer {' or '.join(facts.consistencies)}"
+        alone = "decide by themselves how fresh reads are; leave it out"
+        raise UsageError(f"--consistency: {facts.title}'s nodes {offered if facts.consistencies else alone}")
+    largest = max((settings.payload_bytes, *settings.payload_steps))
+    if largest > facts.largest_value and not (facts.compresses and (demo or settings.payload_kind == "json")):
+        raise UsageError(
+            f"--payload: {size_words(largest)} is too much; {facts.title} takes {size_words(facts.largest_value)}"
+        )
+    access = Access(facts.name, Account.of(settings.user, settings.password), settings.consistency or "")
+    return ClusterFound(nodes, access, found.version if found is not None else "", found is None and known is None)

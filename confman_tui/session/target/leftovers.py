@@ -1,0 +1,26 @@
+"""Describes this program's data on a cluster, in words."""
+
+from __future__ import annotations
+
+from confman_tui.workloads.data.removal import Survey
+
+
+def in_use(survey: Survey) -> list[str]:
+    """A line for each tier that another program uses, with its user and namespaces."""
+    lines = []
+    for used in survey.used:
+        count = len(used.namespaces)
+        some = "1 namespace" if count == 1 else f"{count} namespaces"
+        names = f" ({', '.join(used.namespaces)})" if used.namespaces else ""
+        word = "in use" if used.owner.here else "claimed from another machine, in use or not"
+        lines.append(f"tier {used.tier}: {some} {word}, by {used.owner}{names}")
+    return lines
+
+
+def nothing_to_remove(survey: Survey, tier: str | None) -> str:
+    """Why there is nothing to remove, with what was found. ``tier``: the only requested one; None: all."""
+    of = f" of tier {tier}" if tier is not None else ""
+    if any(used.namespaces for used in survey.used):
+        return f"nothing to remove: all that the cluster holds of confman-tui{of} is in use"
+    others = f", only {survey.others} of others" if survey.others else ""
+    return f"nothing to remove: the cluster holds nothing of confman-tui's{of}{others}"

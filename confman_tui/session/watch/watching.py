@@ -1,0 +1,110 @@
+"""``confman-tui watch``: a session that shows a cluster and sends it nothing but polls.
+
+Nothing is written, read or listed, so there is no data, no load and no probe, and no key is checked.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
+from confman_tui.cluster.watched import Watched
+from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_THRESHOLD, ExitReason
+from confman_tui.results.files.output_folder import check_writable
+from confman_tui.results.model import ThresholdState
+from confman_tui.results.thresholds.asked import for_watch
+from confman_tui.results.thresholds.evaluation import election_figure, judged
+from confman_tui.results.thresholds.words import failure_words
+from confman_tui.results.verdict import Verdict, in_order
+from confman_tui.results.watch_words import watch_headline
+from confman_tui.session.events import ClusterChanged, ElectionMeasured, Event, Sink
+from confman_tui.session.session import CLEAN_WITHIN_S, Session
+from confman_tui.session.target.connection import MakeDemo
+from confman_tui.settings import Settings
+from confman_tui.settings.setting import WATCH
+
+
+def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> Session:
+    """The session for the command."""
+    kind = WatchSession if settings.command == WATCH else Session
+    return kind(settings, emit, make_demo, interactive=interactive)
+
+
+class WatchSession(Session):
+    """Like every session, but `open` only finds the nodes, whether or not any of them leads."""
+
+    def __init__(self, settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> None:
+        """See `Session`."""
+        super().__init__(settings, emit, make_demo, interactive=interactive)
+        self.watched = Watched()
+        self._endpoint: MetricsEndpoint | None = None
+
+    def show(self, event: Event) -> None:
+        """Send an event to the front end, count and record it."""
+        match event:
+            case ClusterChanged(news) | ElectionMeasured(news):
+                self.watched.take(news)
+        super().show(event)
+
+    async def open(self, *, demo: bool = False) -> None:
+        """Find the nodes and begin to poll them.
+
+        Raises:
+            UsageError: an address, the output folder or ``--listen`` can't be used.
+            ClusterError: a node is something else, or its certificate is not accepted.
+        """
+        if self.is_open:
+            return
+        self.begin_activity()
+        check_writable(self.settings.output_dir)
+        await self.keeping.look_around()
+        await self.connect()
+        self.announce_configuration()
+        if self.settings.listen is not None and self._endpoint is None:
+            self._endpoint = MetricsEndpoint(self.settings.listen, self.watched, self.asked, self.clock)
+            self.notice(f"metrics for Prometheus at {self._endpoint.url}")
+        self.keeping.begin_watch(self.settings)
+        self.is_open = True
+        self.rest()
+
+    def _start_engine(self) -> None:
+        """There is no load."""
+
+    @property
+    def verdict(self) -> Verdict:
+        """The verdict on the thresholds about elections; others, which are meant for runs, don't count."""
+        return in_order(self._broken())
+
+    def _broken(self) -> Iterator[ExitReason]:
+        # a cluster that is gone holds no elections, and must not pass for that
+        if self.cluster.monitor.view.leader is None and (for_watch(self.settings) or not self.watched.ever_led):
+            yield ExitReason(EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe()}", "no leader")
+        elections = self.cluster.incidents.elections
+        for threshold in for_watch(self.settings):
+            value = election_figure(threshold, elections)
+            if value is None and not elections:
+                continue  # none of them took too long
+            result = judged(threshold, value, "no election showed this step")
+            if result.state is not ThresholdState.HELD:
+                yield ExitReason(EXIT_THRESHOLD, failure_words(result))
+
+    def asked(self) -> int:
+        """Requests sent so far, to all nodes together: polls of their health, and readings of their metrics."""
+        use = self.cluster.monitor.watch_use()
+        return use.polls + use.scrapes
+
+    def headline(self) -> str:
+        """What was seen, and what it cost the cluster, in one line."""
+        return f"{watch_headline(self.watched, self.clock())}; {self.asked():,} requests sent"
+
+    async def close(self, *, within_s: float = CLEAN_WITHIN_S) -> None:
+        """End the polls, the endpoint and the recording."""
+        if self._endpoint is not None:
+            self._endpoint.close()
+            self._endpoint = None
+        if self.is_open and self.connection is not None:
+            verdict = self.verdict
+            for reason in verdict.reasons:
+                self.exit_reasons.add(reason.code, reason.text)
+            self.keeping.end_watch(self.watched, verdict)
+        await super().close(within_s=within_s)

@@ -1,0 +1,1 @@
+"""The benchmark's keys on a cluster: reserving, seeding and removing them."""

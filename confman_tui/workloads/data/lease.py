@@ -1,0 +1,263 @@
+"""Reserves a tier of a cluster for one program: two at once would delete each other's data.
+
+Two mechanisms are combined, because neither is enough alone. A file lock on this machine always ends with its process.
+A claim on the cluster is visible from other machines: an entry in the namespace ``bench-{tier}-owner``, one per
+program, so that of two that start at the same moment at least the later one sees the other.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import fcntl
+import getpass
+import json
+import os
+import secrets
+import socket
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass
+from datetime import datetime
+from hashlib import blake2b
+from pathlib import Path
+from typing import Final
+
+from confman_tui.clients.api import Entry
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.http_failures import plain
+from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests
+from confman_tui.core.errors import EXIT_USAGE, ClusterError
+from confman_tui.core.processes import started_at
+from confman_tui.settings.tiers import namesakes, owner_namespace
+
+_SAME_START_S: Final = 2.0
+"""Start times of a process that differ by less than this are the same: they have a resolution of 10 ms, and the wall
+clock may be adjusted."""
+_RELEASE_PATIENCE_S: Final = 3.0
+_RELEASE_WITHIN_S: Final = 5.0
+"""How long to wait for a leader that accepts the request and never answers."""
+STOPPED_WITHIN_S: Final = 0.5
+"""The same after the user has stopped the claim."""
+
+
+class LeaseHeldError(ClusterError):
+    """Somebody else uses this tier of this cluster; the text names them. A usage error, since another tier or a later
+    time would work."""
+
+    exit_code = EXIT_USAGE
+
+
+@dataclass(frozen=True, slots=True)
+class Owner:
+    """A program that uses a tier."""
+
+    user: str
+    host: str
+    pid: int
+    started: float
+    """Start of its process, in seconds since the epoch: distinguishes it from a later process with the same pid. 0: the
+    system didn't say."""
+    since: str
+    """When it took the tier, in ISO 8601 with the time zone."""
+
+    @classmethod
+    def this_program(cls) -> Owner:
+        """This program."""
+        try:
+            user = getpass.getuser()
+        except (OSError, KeyError, ImportError):
+            user = str(os.getuid())
+        since = datetime.now().astimezone().isoformat(timespec="seconds")
+        return cls(user, socket.gethostname(), os.getpid(), started_at(os.getpid()) or 0.0, since)
+
+    @classmethod
+    def parse(cls, text: str) -> Owner | None:
+        """The owner in a claim's text; None if the text is invalid."""
+        try:
+            item = json.loads(text)
+            owner = cls(item["user"], item["host"], item["pid"], item["started"], item["since"])
+        except (ValueError, KeyError, TypeError, RecursionError):
+            return None
+        texts = (owner.user, owner.host, owner.since)
+        numbers = type(owner.pid) is int and type(owner.started) in (int, float)
+        if not numbers or not all(isinstance(one, str) for one in texts):
+            return None
+        return owner
+
+    @property
+    def here(self) -> bool:
+        """Whether it runs, or ran, on this machine."""
+        return self.host == socket.gethostname()
+
+    @property
+    def is_this(self) -> bool:
+        """Whether it is this program."""
+        return self.here and self.pid == os.getpid() and not self.gone
+
+    @property
+    def gone(self) -> bool:
+        """Whether it has certainly ended: its process ran on this machine and is gone."""
+        if not self.here:
+            return False
+        try:
+            started = started_at(self.pid)
+        except ProcessLookupError:
+            return True
+        if not started or not self.started:
+            return False  # the system doesn't say
+        return abs(started - self.started) > _SAME_START_S
+
+    def __str__(self) -> str:
+        return plain(f"{self.user}@{self.host}, pid {self.pid}, since {self.since}")
+
+
+def _refusal(tier: str, owner: Owner | None) -> LeaseHeldError:
+    whom = str(owner) if owner is not None else "a program that does not say its name"
+    text = f"tier {tier} of this cluster is in use by another confman-tui ({whom}): wait for it, or take another tier"
+    if owner is None or not owner.here:
+        text += "; if it no longer runs, `confman-tui clean` removes what it left"
+    return LeaseHeldError(text)
+
+
+class _FileLock:
+    """A lock on this machine, held until `release` or the end of the process."""
+
+    def __init__(self, path: Path, handle: int) -> None:
+        self._path = path
+        self._handle: int | None = handle
+
+    @classmethod
+    def take(cls, path: Path, tier: str, owner: Owner) -> _FileLock:
+        while True:
+            handle = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
+            try:
+                fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                # The previous owner may have removed the file after it was opened here and before it was locked.
+                if path.exists() and os.fstat(handle).st_ino == path.stat().st_ino:
+                    os.ftruncate(handle, 0)
+                    os.pwrite(handle, json.dumps(asdict(owner)).encode(), 0)
+                    return cls(path, handle)
+            except BlockingIOError:
+                holder = Owner.parse(os.pread(handle, 4096, 0).decode("utf-8", "replace"))
+                os.close(handle)
+                raise _refusal(tier, holder) from None
+            except BaseException:
+                os.close(handle)
+                raise
+            os.close(handle)
+
+    def release(self) -> None:
+        handle, self._handle = self._handle, None
+        if handle is not None:
+            self._path.unlink(missing_ok=True)
+            os.close(handle)
+
+
+class Lease:
+    """This program's claim to one tier of one cluster."""
+
+    def __init__(self, tier: str, key: str, lock: _FileLock) -> None:
+        self.namespace = owner_namespace(tier)
+        """The namespace of the claims on the cluster."""
+        self._key = key
+        self._lock = lock
+
+    @classmethod
+    async def acquire(
+        cls, client: ConfmanClient, leader_of: LeaderOf, nodes: Sequence[str], tier: str, folder: Path
+    ) -> Lease:
+        """Claim a tier.
+
+        Args:
+            client: to write the claim with.
+            leader_of: returns the present leader.
+            nodes: the cluster's nodes; programs with the same list of nodes use the same lock file.
+            tier: its name.
+            folder: the user's folder for the lock file; must exist.
+
+        Raises:
+            LeaseHeldError: another program uses the tier; names that program.
+            ClusterError: the cluster accepts no write, or refuses the key.
+        """
+        me = Owner.this_program()
+        cluster = blake2b("\n".join(sorted(nodes)).encode(), digest_size=8).hexdigest()
+        lock = _FileLock.take(folder / f"lease-{cluster}-{tier}.lock", tier, me)
+        lease = cls(tier, f"owner-{secrets.token_hex(6)}", lock)
+        try:
+            await lease._claim(client, LeaderRequests(leader_of), tier, me)
+        except BaseException:
+            lease.forget()
+            raise
+        return lease
+
+    async def _claim(self, client: ConfmanClient, requests: LeaderRequests, tier: str, me: Owner) -> None:
+        space, key = self.namespace, self._key
+        if client.system.facts.ignores_case:
+            paths = [one.path for one in await requests.do(client.list_namespaces)]
+            for name in namesakes(paths, tier):
+                raise LeaseHeldError(
+                    f"the cluster has a namespace {plain(name)} of others, which it takes for {name.lower()}, since it "
+                    "ignores case: rename it, or take another tier"
+                )
+        await self._refuse_others(client, requests, tier)
+        text = json.dumps(asdict(me))
+        try:
+            await requests.do(lambda leader: client.put_namespace(leader, space, f"in use by {me}", str(me)))
+            await requests.do(lambda leader: client.put_entry(leader, space, key, text))
+            # If two programs came this far at the same time, the one that wrote later sees the other here. If each sees
+            # the other, both give up, which is better than both staying.
+            await self._refuse_others(client, requests, tier)
+        except BaseException as error:
+            stopped = isinstance(error, asyncio.CancelledError)
+            with contextlib.suppress(ClusterError, TimeoutError):
+                async with asyncio.timeout(STOPPED_WITHIN_S if stopped else _RELEASE_WITHIN_S):
+                    await self._withdraw(client, requests)
+            raise
+
+    async def _refuse_others(self, client: ConfmanClient, requests: LeaderRequests, tier: str) -> None:
+        for entry, owner in await requests.do(lambda leader: _claims(client, leader, self.namespace)):
+            if entry.key == self._key:
+                continue
+            # A claim of this same program is from before it lost the cluster; it holds the lock on this machine by now.
+            if owner is None or not (owner.gone or owner.is_this):
+                raise _refusal(tier, owner)
+            await self._delete(client, requests, entry.key)
+
+    async def _delete(self, client: ConfmanClient, requests: LeaderRequests, key: str) -> None:
+        await requests.do(lambda leader: client.delete_entry(leader, self.namespace, key))
+
+    async def _withdraw(self, client: ConfmanClient, requests: LeaderRequests) -> None:
+        await self._delete(client, requests, self._key)
+        if not await requests.do(lambda leader: client.list_entries(leader, self.namespace)):
+            await requests.do(lambda leader: client.delete_namespace(leader, self.namespace))
+
+    async def release(self, client: ConfmanClient, leader_of: LeaderOf, *, within_s: float = _RELEASE_WITHIN_S) -> bool:
+        """Release the tier. False if the cluster did not accept that within a few seconds; the claim that stays there
+        then names a process that has ended, and blocks no program on this machine."""
+        try:
+            async with asyncio.timeout(within_s):
+                await self._withdraw(client, LeaderRequests(leader_of, patience_s=_RELEASE_PATIENCE_S))
+        except (ClusterError, TimeoutError):
+            return False
+        finally:
+            self.forget()
+        return True
+
+    def forget(self) -> None:
+        """Release only the lock on this machine, without a request to the cluster."""
+        self._lock.release()
+
+
+async def _claims(client: ConfmanClient, node: str, namespace: str) -> list[tuple[Entry, Owner | None]]:
+    return [(entry, Owner.parse(entry.value)) for entry in await client.list_entries(node, namespace)]
+
+
+async def owners(client: ConfmanClient, node: str, tiers: Sequence[str]) -> dict[str, Owner]:
+    """The present users of these tiers, by the tier's name: this program, running programs of this machine, and all
+    programs of other machines, since it can't be checked here whether those still run."""
+    found: dict[str, Owner] = {}
+    for tier in tiers:
+        for _, owner in await _claims(client, node, owner_namespace(tier)):
+            if owner is not None and not owner.gone and (tier not in found or found[tier].is_this):
+                found[tier] = owner
+    return found

@@ -1,0 +1,209 @@
+"""Finds and removes the benchmark's data on a cluster.
+
+Only namespaces that this program creates are ever deleted, by their exact names (`is_ours`).
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from confman_tui.clients.api import Entry, KeyReadOnlyError
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests, Progress, StoppedError
+from confman_tui.core.errors import ClusterError
+from confman_tui.settings.tiers import BEGINNING, SHARED_NAMESPACES, TIERS, is_ours, namespaces_of, owner_namespace
+from confman_tui.workloads.data.lease import Owner, owners
+
+PASSES = 5
+"""How often a namespace is emptied again when late writes keep filling it."""
+_FEW = 2
+"""Up to this many entries are deleted one by one."""
+_MOST_AT_ONCE = 100_000
+"""Most keys collected before they are deleted."""
+_SETTLE_S = 0.2
+"""After this an emptied namespace is checked once more, for writes that were still on their way."""
+
+
+@dataclass(frozen=True, slots=True)
+class UsedTier:
+    """A tier that another program uses, or has claimed."""
+
+    tier: str
+    owner: Owner
+    namespaces: tuple[str, ...]
+    """Its existing namespaces."""
+
+
+@dataclass(frozen=True, slots=True)
+class Survey:
+    """This program's data on a cluster."""
+
+    others: str
+    """What the cluster holds of other programs: ``3 namespaces``, or ``12,345 keys``; empty: nothing that can be
+    seen."""
+    free: tuple[str, ...]
+    """This program's namespaces without a known user, sorted by name."""
+    used: tuple[UsedTier, ...]
+    """Tiers in use by others. Namespaces of tiers claimed from another machine may also be in ``free``."""
+
+
+async def leftovers(client: ConfmanClient, node: str, *, claimed_elsewhere: bool = True) -> tuple[str, ...]:
+    """The free namespaces of `survey`."""
+    return (await survey(client, node, claimed_elsewhere=claimed_elsewhere)).free
+
+
+async def survey(client: ConfmanClient, node: str, *, claimed_elsewhere: bool = True) -> Survey:
+    """Find this program's data on the cluster, and who uses it.
+
+    Namespaces used by this process count as free. ``bench-probe`` and ``bench-registers`` count as soon as they have an
+    entry, because entries can exist without their namespace.
+
+    Args:
+        client: to ask with.
+        node: any node.
+        claimed_elsewhere: whether to include tiers claimed by a program on another machine. Whether that still runs
+            can't be checked here, so the user must decide.
+    """
+    paths = {namespace.path for namespace in await client.list_namespaces(node)}
+    found = {path for path in paths if is_ours(path)}
+    namesakes = {path.lower() for path in paths - found} if client.system.facts.ignores_case else set()
+    for shared in SHARED_NAMESPACES:
+        if shared not in found | namesakes and await client.list_entries(node, shared, first=1):
+            found.add(shared)
+    used, free = [], set(found)
+    for tier, owner in (await owners(client, node, tuple(TIERS))).items():
+        if owner.is_this:
+            continue
+        of_tier = {*namespaces_of(TIERS[tier]), owner_namespace(tier)}
+        used.append(UsedTier(tier, owner, tuple(sorted(found & of_tier))))
+        if owner.here or not claimed_elsewhere:
+            free -= {*of_tier, *SHARED_NAMESPACES}
+    return Survey(await _held_by_others(client, node, len(paths - found)), tuple(sorted(free)), tuple(used))
+
+
+async def _held_by_others(client: ConfmanClient, node: str, namespaces: int) -> str:
+    """See `Survey.others`."""
+    if client.system.facts.has_namespaces:
+        count, unit = namespaces, "namespace"
+    else:
+        try:
+            count = await client.count_entries(node) - await client.count_entries(node, BEGINNING)
+        except KeyReadOnlyError:
+            return ""  # this user may see only the benchmark's keys
+        unit = "key"
+    return f"{count:,} {unit}{'s' if count != 1 else ''}" if count else ""
+
+
+async def remove(
+    client: ConfmanClient,
+    leader_of: LeaderOf,
+    namespaces: Sequence[str],
+    progress: Progress,
+    stop: asyncio.Event,
+) -> None:
+    """Delete these namespaces with their entries, and make sure that they stay empty; stoppable.
+
+    Deleting a namespace deletes its entries, but a late write may come afterwards and stay, in a namespace that no
+    longer exists. So each is listed afterwards, and all of them once more at the end.
+
+    ``bench-probe`` and ``bench-registers``, which all tiers share, are kept while another program uses another tier.
+
+    Raises:
+        ValueError: a namespace that is not this program's.
+        ClusterError: the cluster accepts no more writes, or other writes keep coming.
+    """
+    others = [name for name in namespaces if not is_ours(name)]
+    if others:
+        raise ValueError(f"not this program's namespaces: {', '.join(others)}")
+    requests = LeaderRequests(leader_of, stop)
+    if not set(SHARED_NAMESPACES).isdisjoint(namespaces):
+        with contextlib.suppress(StoppedError):
+            if await requests.do(lambda leader: _others(client, leader, namespaces)):
+                namespaces = [name for name in namespaces if name not in SHARED_NAMESPACES]
+    if not namespaces:
+        return
+    total, done = 2 * len(namespaces), 0
+
+    async def delete(name: str) -> None:
+        nonlocal done
+        await requests.do(lambda leader: client.delete_namespace(leader, name))
+        await _empty(client, requests, name)
+        done += 1
+        progress(done, total)
+
+    async def look_again(name: str) -> None:
+        nonlocal done
+        await _empty(client, requests, name)
+        done += 1
+        progress(done, total)
+
+    progress(0, total)
+    with contextlib.suppress(StoppedError):
+        await requests.each(namespaces, delete, client.concurrency)
+        await asyncio.sleep(_SETTLE_S)
+        await requests.each(namespaces, look_again, client.concurrency)
+
+
+async def _others(client: ConfmanClient, node: str, doomed: Sequence[str]) -> bool:
+    """Whether other programs use tiers that are not being removed."""
+    used = await owners(client, node, [tier for tier in TIERS if owner_namespace(tier) not in doomed])
+    return any(not owner.is_this for owner in used.values())
+
+
+async def _empty(client: ConfmanClient, requests: LeaderRequests, name: str) -> None:
+    """Remove the entries that remain in a deleted namespace."""
+    for _ in range(PASSES):
+        strays = await requests.do(lambda leader: client.list_entries(leader, name, first=_FEW + 1))
+        if not strays:
+            return
+        if len(strays) <= _FEW:
+            for stray in strays:
+                await delete_entry(client, requests, stray)
+        else:
+            # Deleting removes entries only if the namespace exists.
+            await requests.do(lambda leader: client.put_namespace(leader, name))
+            await requests.do(lambda leader: client.delete_namespace(leader, name))
+    raise ClusterError(f"the namespace {name} does not stay empty: something still writes to it")
+
+
+async def delete_entry(client: ConfmanClient, requests: LeaderRequests, entry: Entry) -> None:
+    """Delete one entry."""
+    await requests.do(lambda leader: client.delete_entry(leader, entry.namespace, entry.key))
+
+
+async def remove_keys(
+    client: ConfmanClient, leader_of: LeaderOf, namespace: str, doomed: Callable[[str], bool], stop: asyncio.Event
+) -> None:
+    """From a namespace that others also use, delete only the entries with the given keys; stoppable.
+
+    Raises:
+        ValueError: the namespace is not this program's.
+        ClusterError: the cluster accepts no more writes.
+    """
+    if not is_ours(namespace):
+        raise ValueError(f"not this program's namespace: {namespace}")
+    requests = LeaderRequests(leader_of, stop)
+
+    async def delete(key: str) -> None:
+        await requests.do(lambda leader: client.delete_entry(leader, namespace, key))
+
+    with contextlib.suppress(StoppedError):
+        for _ in range(PASSES):
+            keys = await requests.do(lambda leader: _doomed_keys(client, leader, namespace, doomed))
+            await requests.each(keys, delete, client.concurrency)
+            if len(keys) < _MOST_AT_ONCE:
+                break
+
+
+async def _doomed_keys(client: ConfmanClient, node: str, namespace: str, doomed: Callable[[str], bool]) -> list[str]:
+    keys: list[str] = []
+    async with contextlib.aclosing(client.each_entry(node, namespace)) as entries:
+        async for entry in entries:
+            if doomed(entry.key):
+                keys.append(entry.key)
+                if len(keys) == _MOST_AT_ONCE:
+                    break
+    return keys

@@ -1,0 +1,207 @@
+"""Seeds the benchmark's data, and restores the seeded state.
+
+Only namespaces that this program creates are ever written to, by their exact names (`is_ours`).
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import secrets
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+
+from confman_tui.clients.api import Entry
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests, Progress, StoppedError
+from confman_tui.core.errors import ClusterError
+from confman_tui.settings.tiers import Tier, is_ours, namespaces_of
+from confman_tui.workloads.data.key_registry import Key
+from confman_tui.workloads.data.removal import PASSES
+from confman_tui.workloads.data.seeded_values import seeded_value
+
+SMALL_AT_ONCE = 64
+"""Most small requests at one time: a leader replicates those that wait together."""
+_SMALL_BYTES = 16 * 1024
+"""Of a request's values. Many larger requests at once would hold up the leader's heartbeats."""
+_FEW_EXTRA = 2
+"""Up to this many additional entries are deleted one by one."""
+_FINISH_S = 0.4
+"""How long restoring a namespace may continue after a stop."""
+
+
+async def seed(
+    client: ConfmanClient,
+    leader_of: LeaderOf,
+    tier: Tier,
+    payload_bytes: int,
+    progress: Progress,
+    stop: asyncio.Event,
+) -> tuple[Key, ...]:
+    """Write a tier's keys, each with its `seeded_value`. Follows the leader through elections.
+
+    Returns:
+        The keys that were written: all, or those before ``stop`` was set.
+
+    Raises:
+        ClusterError: the cluster accepts no more writes, or refuses the API key.
+    """
+    requests = LeaderRequests(leader_of, stop)
+    names = namespaces_of(tier)
+    keys = [(name, key) for name in names for key in _fresh_keys(tier.keys_per_namespace)]
+
+    async def make(name: str) -> None:
+        await requests.do(lambda leader: client.put_namespace(leader, name, f"confman-tui, tier {tier.name}"))
+
+    with contextlib.suppress(StoppedError):
+        await requests.each(names, make, client.concurrency)
+    return await _write_until_stopped(client, requests, keys, payload_bytes, progress)
+
+
+async def fill(
+    client: ConfmanClient,
+    leader_of: LeaderOf,
+    namespaces: Sequence[str],
+    count: int,
+    payload_bytes: int,
+    progress: Progress,
+    stop: asyncio.Event,
+) -> tuple[Key, ...]:
+    """Write ``count`` additional entries, spread evenly over these namespaces; otherwise like `seed`.
+
+    Raises:
+        ValueError: a namespace that is not this program's.
+        ClusterError: the cluster takes nothing any more.
+    """
+    if not all(is_ours(name) for name in namespaces):
+        raise ValueError("not this program's namespaces")
+    requests = LeaderRequests(leader_of, stop)
+    keys = [(namespaces[number % len(namespaces)], key) for number, key in enumerate(_fresh_keys(count))]
+    return await _write_until_stopped(client, requests, keys, payload_bytes, progress)
+
+
+async def _write_until_stopped(
+    client: ConfmanClient, requests: LeaderRequests, keys: Sequence[Key], value_bytes: int, progress: Progress
+) -> tuple[Key, ...]:
+    """Returns the keys that were written."""
+    written = set[Key]()
+
+    def note(some: Sequence[Key]) -> None:
+        written.update(some)
+        progress(len(written), len(keys))
+
+    note(())
+    with contextlib.suppress(StoppedError):
+        await _write(client, requests, keys, value_bytes, note)
+    return tuple(key for key in keys if key in written)
+
+
+async def _write(
+    client: ConfmanClient,
+    requests: LeaderRequests,
+    keys: Sequence[Key],
+    value_bytes: int,
+    note: Callable[[Sequence[Key]], None] = lambda some: None,
+) -> None:
+    """Write each key's `seeded_value`, as many in a request as the system takes. Raises StoppedError."""
+    size = client.batch_size(value_bytes)
+
+    async def write(first: int) -> None:
+        some = keys[first : first + size]
+        entries = [Entry(*key, seeded_value(*key, value_bytes)) for key in some]
+        await requests.do(lambda leader: client.put_entries(leader, entries))
+        note(some)
+
+    small = size * value_bytes <= _SMALL_BYTES
+    await requests.each(range(0, len(keys), size), write, SMALL_AT_ONCE if small else client.concurrency)
+
+
+def _fresh_keys(count: int) -> list[str]:
+    keys: dict[str, None] = {}
+    while len(keys) < count:
+        keys[f"key-{secrets.token_hex(6)}"] = None
+    return list(keys)
+
+
+async def reset_to_seeded(
+    client: ConfmanClient,
+    leader_of: LeaderOf,
+    namespaces: Sequence[str],
+    keys: Iterable[Key],
+    value_bytes: int,
+    progress: Progress,
+    stop: asyncio.Event,
+) -> None:
+    """Restore the seeded state of these namespaces, so that each scenario finds the same data.
+
+    For each namespace, the way that costs the cluster less is used: deleting the additional entries one by one, or
+    deleting the whole namespace and writing its seeded entries again. The values, of ``value_bytes`` each, are not kept
+    in memory, but computed from their keys (Confman's lists leave out large values). A stop takes effect only between
+    namespaces, so that none is left without its seeded entries.
+
+    Raises:
+        ValueError: a namespace that is not this program's.
+        ClusterError: the cluster accepts no more writes, other writes keep coming, or a stop interrupted it.
+    """
+    others = [name for name in namespaces if not is_ours(name)]
+    if others:
+        raise ValueError(f"not this program's namespaces: {', '.join(others)}")
+    seeded: dict[str, set[str]] = {name: set() for name in namespaces}
+    for name, key in keys:
+        if name in seeded:
+            seeded[name].add(key)
+    requests = LeaderRequests(leader_of, stop, finish_s=_FINISH_S)
+    progress(0, len(namespaces))
+    for number, name in enumerate(namespaces, start=1):
+        if stop.is_set():
+            return
+        try:
+            await _reset_one(client, requests, name, seeded[name], value_bytes)
+        except StoppedError:
+            raise ClusterError(
+                f"stopped while {name} was put back: not all of its seeded entries may be there"
+            ) from None
+        progress(number, len(namespaces))
+
+
+async def _reset_one(
+    client: ConfmanClient, requests: LeaderRequests, name: str, seeded: set[str], value_bytes: int
+) -> None:
+    async def delete(key: str) -> None:
+        await requests.do(lambda leader: client.delete_entry(leader, name, key))
+
+    for _ in range(PASSES):
+        found = await requests.do(lambda leader: _look_at(client, leader, name, seeded))
+        missing = seeded - found.seeded
+        if not found.extra and not missing:
+            return
+        if len(found.extra) > len(seeded) + _FEW_EXTRA:
+            await requests.do(lambda leader: client.delete_namespace(leader, name))
+            await requests.do(lambda leader: client.put_namespace(leader, name))
+            missing = seeded
+        else:
+            await requests.each(found.extra, delete, client.concurrency)
+        await _write(client, requests, [(name, key) for key in sorted(missing)], value_bytes)
+    raise ClusterError(f"the namespace {name} does not stay as it was seeded: something still writes to it")
+
+
+@dataclass(frozen=True, slots=True)
+class _Found:
+    """The content of a namespace."""
+
+    seeded: set[str]
+    """Keys of its seeded entries that exist."""
+    extra: list[str]
+    """Keys of other entries, as many as are needed."""
+
+
+async def _look_at(client: ConfmanClient, node: str, name: str, seeded: set[str]) -> _Found:
+    """List a namespace of any size."""
+    found = _Found(set(), [])
+    async with contextlib.aclosing(client.each_entry(node, name, values=False)) as entries:
+        async for entry in entries:
+            if entry.key in seeded:
+                found.seeded.add(entry.key)
+            elif len(found.extra) <= len(seeded) + _FEW_EXTRA:
+                found.extra.append(entry.key)
+    return found

@@ -1,0 +1,228 @@
+"""The write probe: writes whenever nothing else does, so that elections can always be measured."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import secrets
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Protocol
+
+from confman_tui.clients.api import WriteAttempt
+from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S
+from confman_tui.core.clock import Clock, now
+from confman_tui.history.write_outcome import WriteObserver, WriteOutcome, value_digest
+from confman_tui.settings.tiers import PROBE_NAMESPACE
+
+MAX_IN_FLIGHT = 64
+
+_log = logging.getLogger(__name__)
+
+
+def key_prefix(run_id: str) -> str:
+    """The prefix of all keys of the probe with this id."""
+    return f"key-{run_id}"
+
+
+def idle_key(run_id: str) -> str:
+    """The key that it overwrites while its writes are not recorded."""
+    return f"{key_prefix(run_id)}{0:06x}"
+
+
+class WriteClient(Protocol):
+    """What the probe needs from `ConfmanClient`."""
+
+    def attempt_put(
+        self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2.0
+    ) -> Awaitable[WriteAttempt]:
+        """Write once and return the outcome; never raises except when cancelled."""
+
+
+class ProbeObserver(WriteObserver, Protocol):
+    """Gets the outcomes of the probe's writes."""
+
+    def passed(self, started: float, ended: float, outcome: WriteOutcome, node: str) -> None:
+        """A write ended that is not recorded, because its key is overwritten. It only shows whether writes go through.
+        ``node`` is the last one that answered or was asked."""
+
+
+class WriteProbe:
+    """Sends one small unique PUT whenever no write was started for ``probe_s``, by the load or by itself.
+
+    Open loop: it never waits for an earlier one. At most 64 are in flight; beyond that a turn is skipped and counted.
+    The nodes take turns, so that a write reaches the leader through redirects even while the leader is not known.
+
+    Used on the event loop that starts it. It needs its own client: attempts at silent nodes hold their connections
+    until the deadline, and must not delay other requests.
+    """
+
+    def __init__(
+        self,
+        client: WriteClient,
+        observer: ProbeObserver,
+        last_started: Callable[[], float | None],
+        live_nodes: Callable[[], Sequence[str]],
+        *,
+        probe_s: float,
+        timeout_s: float = PROBE_TIMEOUT_S,
+        max_in_flight: int = MAX_IN_FLIGHT,
+        booking: bool = True,
+        clock: Clock = now,
+        run_id: str | None = None,
+    ) -> None:
+        """
+        Args:
+            client: sends the writes.
+            observer: gets each write, like all others.
+            last_started: when the last write of any source was started, such as `WriteStream.last_started`.
+            live_nodes: the nodes to try, in turn; all nodes if none is live.
+            probe_s: longest time without a started write, in seconds; 0 is off.
+            timeout_s: deadline of one write, in seconds.
+            max_in_flight: most writes in flight at one time.
+            booking: see the attribute.
+            clock: seconds since the epoch, the same clock as for other writes.
+            run_id: six hex digits, unique to this probe's keys; None: random ones.
+        """
+        self._probe_s = probe_s
+        self._paced = asyncio.Event()
+        """Wakes the loop when the interval changes."""
+        self.booking = booking
+        """Whether each write gets its own key, so that it can be verified. Otherwise one key is overwritten, because
+        ten new entries a second for hours would slow down the cluster's reads."""
+        self.skipped = 0
+        """Writes skipped because too many were in flight."""
+        self._client = client
+        self._observer = observer
+        self._last_started = last_started
+        self._live_nodes = live_nodes
+        self._timeout_s = timeout_s
+        self._max_in_flight = max_in_flight
+        self._clock = clock
+        self._run_id = run_id if run_id is not None else secrets.token_hex(3)
+        self._sent = 0
+        self._in_flight: dict[asyncio.Task[None], str] = {}
+        self._turn = -1
+        self._loop: asyncio.Task[None] | None = None
+
+    @property
+    def in_flight(self) -> int:
+        """Writes sent and not yet ended."""
+        return len(self._in_flight)
+
+    @property
+    def key_prefix(self) -> str:
+        """The prefix of its keys, different from any other probe's."""
+        return key_prefix(self._run_id)
+
+    @property
+    def idle_key(self) -> str:
+        """The key that is overwritten while writes are not recorded."""
+        return idle_key(self._run_id)
+
+    @property
+    def sent(self) -> int:
+        """Writes sent so far."""
+        return self._sent
+
+    @property
+    def probe_s(self) -> float:
+        """Longest time without a started write, in seconds; 0: it does not write."""
+        return self._probe_s
+
+    def set_interval(self, probe_s: float) -> None:
+        """Set the longest time without a started write; 0: never write."""
+        if probe_s != self._probe_s:
+            self._probe_s = probe_s
+            self._paced.set()
+
+    def start(self) -> None:
+        """Begin; nothing happens when it runs already."""
+        if self._loop is None:
+            self._loop = asyncio.get_running_loop().create_task(self._run(), name="write-probe")
+            self._loop.add_done_callback(self._ended)
+
+    async def stop(self) -> None:
+        """No further writes; waits for those in flight, for 3 s at most."""
+        loop, self._loop = self._loop, None
+        if loop is not None:
+            loop.cancel()
+            await asyncio.wait({loop})
+        if self._in_flight:
+            _, late = await asyncio.wait(self._in_flight, timeout=min(self._timeout_s, PROBE_TIMEOUT_S) + 1.0)
+            for task in late:
+                task.cancel()
+            if late:
+                await asyncio.wait(late, timeout=1.0)
+
+    async def _run(self) -> None:
+        skipped_at = float("-inf")
+        while True:
+            self._paced.clear()
+            probe_s = self._probe_s
+            if not probe_s:
+                await self._paced.wait()
+                continue
+            at = self._clock()
+            last = self._last_started()
+            due = max(at if last is None else last + probe_s, skipped_at + probe_s)
+            if at < due:
+                with contextlib.suppress(TimeoutError):
+                    async with asyncio.timeout(min(due - at, probe_s)):
+                        await self._paced.wait()
+                continue
+            nodes = self._live_nodes()
+            if not nodes or len(self._in_flight) >= self._max_in_flight:
+                self.skipped += bool(nodes)
+                skipped_at = at
+                continue
+            self._send(self._next(nodes), at)
+
+    def nudge(self, node: str) -> None:
+        """Write to this node at once, because it was just seen to lead. All users may still be waiting for the old
+        leader's answers, and the node's own turn may be two intervals away."""
+        if self._loop is not None and self._probe_s and len(self._in_flight) < self._max_in_flight:
+            self._send(node, self._clock())
+
+    def _send(self, node: str, at: float) -> None:
+        # Counted here, because the loop would otherwise be due again before the task's first step.
+        self._observer.started(at)
+        task = asyncio.get_running_loop().create_task(self._attempt(node, self._sent, at))
+        self._sent += 1
+        self._in_flight[task] = node
+        task.add_done_callback(self._ended)
+
+    def _next(self, nodes: Sequence[str]) -> str:
+        """The next node. Nodes that still owe an answer are skipped if there are others: each such attempt would double
+        the time until a new leader is noticed."""
+        waiting = set(self._in_flight.values())
+        for _ in nodes:
+            self._turn += 1
+            node = nodes[self._turn % len(nodes)]
+            if node not in waiting:
+                return node
+        self._turn += 1
+        return nodes[self._turn % len(nodes)]
+
+    async def _attempt(self, node: str, number: int, started: float) -> None:
+        # Decided when the write is sent: one in flight when a run begins must not be recorded there, because its key is
+        # overwritten after the run and it would seem lost.
+        booking = self.booking
+        key = f"{self.key_prefix}{(1 + number) % (1 << 24):06x}" if booking else self.idle_key
+        value = f"probe {self._run_id} {number}"
+        outcome = WriteOutcome.UNKNOWN
+        try:
+            attempt = await self._client.attempt_put(node, PROBE_NAMESPACE, key, value, self._timeout_s)
+            node, outcome = attempt.node, attempt.outcome
+        finally:
+            # Even if it is cancelled at the end of the program it is recorded, because it may have happened.
+            if booking:
+                digest = value_digest(value)
+                self._observer.ended(PROBE_NAMESPACE, key, digest, started, self._clock(), node, outcome)
+            else:
+                self._observer.passed(started, self._clock(), outcome, node)
+
+    def _ended(self, task: asyncio.Task[None]) -> None:
+        self._in_flight.pop(task, None)
+        if not task.cancelled() and task.exception() is not None:
+            _log.error("the write probe failed unexpectedly", exc_info=task.exception())

@@ -1,0 +1,176 @@
+"""Writes and reads registers during a run, in the observer's process. `judgement` analyses the reads afterwards."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import re
+from collections.abc import Awaitable, Callable, Sequence
+from itertools import cycle
+from typing import Protocol
+
+from confman_tui.clients.api import Entry, UnreachableError, WriteAttempt
+from confman_tui.cluster.states import PollKind
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import ClusterError
+from confman_tui.history.register import WRITER, ReadOutcome, RegisterPace, RegisterRead, RegisterWrite
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.settings.tiers import REGISTER_NAMESPACE
+
+TIMEOUT_S = 2.0
+"""Deadline of one read or write, in seconds."""
+VALUE_BYTES = 256
+"""More bytes than a register's value ever has."""
+
+
+class RegisterClient(Protocol):
+    """What the workload needs from `ConfmanClient`."""
+
+    def attempt_put(
+        self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2.0
+    ) -> Awaitable[WriteAttempt]:
+        """Write once and return the outcome; never raises except when cancelled."""
+
+    def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[Entry | None]:
+        """Read once; raises ClusterError."""
+
+
+def register_key(run_id: str, number: int) -> str:
+    """The key of a register, with a prefix that is unique to the run."""
+    return f"register-{run_id}-{number}"
+
+
+def register_value(run_id: str, value: int) -> str:
+    """The text that represents a value in a register."""
+    return f"register {run_id} {value}"
+
+
+def value_in(run_id: str, text: str) -> int | None:
+    """The value in a text of `register_value`; None if the text is not one."""
+    found = re.fullmatch(rf"(?a)register {re.escape(run_id)} ([1-9]\d{{0,8}})", text)
+    return int(found[1]) if found else None
+
+
+class RegisterWorkload:
+    """One writer for all registers, and a reader for each node, each with one request at a time.
+
+    Each follows its own schedule, and skips what is due while its last request is in progress. Used on the event loop
+    that starts it. It needs its own client, because requests to silent nodes hold their connections until the deadline.
+    """
+
+    def __init__(
+        self,
+        client: RegisterClient,
+        nodes: Sequence[str],
+        writers_nodes: Callable[[], Sequence[str]],
+        report: Callable[[RegisterWrite | RegisterRead], None],
+        *,
+        run_id: str,
+        pace: RegisterPace,
+        clock: Clock,
+    ) -> None:
+        """
+        Args:
+            client: sends the requests.
+            nodes: base URLs of the nodes to read from.
+            writers_nodes: returns the nodes to try writing to, the best first; at least one.
+            report: gets each operation that has ended.
+            run_id: of the keys and values.
+            pace: how often.
+            clock: the program's clock, for the operations' times.
+        """
+        self._client = client
+        self._nodes = tuple(nodes)
+        self._writers_nodes = writers_nodes
+        self._report = report
+        self._run_id = run_id
+        self._pace = pace
+        self._clock = clock
+        self._alert = False
+        self._hurry = asyncio.Event()
+        """The pace has changed."""
+        self._tasks: list[asyncio.Task[None]] = []
+
+    @property
+    def keys(self) -> tuple[str, ...]:
+        """The registers."""
+        return tuple(register_key(self._run_id, number) for number in range(self._pace.registers))
+
+    def set_alert(self, alert: bool) -> None:
+        """Set whether the watch is alert, in which case operations are more frequent."""
+        if alert != self._alert:
+            self._alert = alert
+            self._hurry.set()
+            self._hurry = asyncio.Event()
+
+    def start(self) -> None:
+        """Begin."""
+        loop = asyncio.get_running_loop()
+        self._tasks = [loop.create_task(self._write_and_read(), name="register-writer")]
+        self._tasks += [loop.create_task(self._read_from(node), name=f"register-reader {node}") for node in self._nodes]
+
+    async def stop(self) -> None:
+        """End the workload. Operations in flight are cancelled; such a write may have happened, and is reported as
+        unknown."""
+        tasks, self._tasks = self._tasks, []
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    async def _paced(self, per_s: float, due: float) -> float:
+        """Sleep until ``due`` or a change of the pace; returns when the next operation is due."""
+        loop = asyncio.get_running_loop()
+        hurry = self._hurry
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout_at(due):
+                await hurry.wait()
+        interval = 1 / (per_s * (self._pace.alert_times if self._alert else 1.0))
+        return max(due, loop.time()) + interval if not hurry.is_set() else loop.time() + interval
+
+    async def _write_and_read(self) -> None:
+        due = asyncio.get_running_loop().time()
+        turn, keys, value = cycle(self._nodes), cycle(self.keys), 0
+        while True:
+            due = await self._paced(self._pace.writes_per_s, due)
+            key = next(keys)
+            value += 1
+            if await self._write(key, value) is WriteOutcome.ACKNOWLEDGED:
+                await self._read(key, WRITER, next(turn))
+
+    async def _write(self, key: str, value: int) -> WriteOutcome:
+        node, outcome = self._writers_nodes()[0], WriteOutcome.UNKNOWN
+        start = self._clock()
+        try:
+            text = register_value(self._run_id, value)
+            attempt = await self._client.attempt_put(node, REGISTER_NAMESPACE, key, text, TIMEOUT_S)
+            node, outcome = attempt.node, attempt.outcome
+        finally:
+            # cancelled at the end, but it may have happened
+            if outcome is not WriteOutcome.NOT_SENT:
+                self._report(RegisterWrite(key, value, start, self._clock(), node, outcome))
+        return outcome
+
+    async def _read_from(self, node: str) -> None:
+        due = asyncio.get_running_loop().time()
+        keys = cycle(self.keys)
+        while True:
+            due = await self._paced(self._pace.reads_per_s, due)
+            await self._read(next(keys), node, node)
+
+    async def _read(self, key: str, client: str, node: str) -> None:
+        start = self._clock()
+        value, outcome, detail = 0, ReadOutcome.OK, ""
+        try:
+            async with asyncio.timeout(TIMEOUT_S):
+                entry = await self._client.get_entry(node, REGISTER_NAMESPACE, key, VALUE_BYTES)
+        except TimeoutError:
+            outcome, detail = ReadOutcome.REFUSED, "no answer in time"
+        except ClusterError as error:
+            if isinstance(error, UnreachableError) and error.kind is PollKind.NOT_SENT:
+                return  # this machine's trouble says nothing of the node
+            outcome, detail = ReadOutcome.REFUSED, str(error)
+        else:
+            if entry is not None:
+                found = value_in(self._run_id, entry.value)
+                value, outcome = (found, ReadOutcome.OK) if found is not None else (0, ReadOutcome.WRONG)
+        self._report(RegisterRead(key, client, node, start, self._clock(), outcome, value, detail))

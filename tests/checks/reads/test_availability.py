@@ -1,0 +1,57 @@
+"""For how long a node did not serve reads, in made-up time."""
+
+import pytest
+
+from confman_tui.checks.reads.availability import Basis, ReadAvailability
+from confman_tui.cluster.states import PollKind
+from confman_tui.history.register import ReadOutcome, RegisterRead
+from tests.support.timelines import NODES, answer, failure
+
+A, B, C = NODES
+
+
+def polled(down, patience_s=2.0):
+    """Polls of all nodes every 0.1 s for 20 s, which fail on some."""
+    found = ReadAvailability(NODES, patience_s)
+    for number in range(200):
+        at = number / 10
+        for node in NODES:
+            since, until, kind = down.get(node, (0.0, 0.0, PollKind.REFUSED))
+            found.polled(failure(node, at, kind) if since <= at < until else answer(node, at, "follower", B, 1))
+    return found
+
+
+def seconds(found, start=0.0, end=20.0):
+    return [one.unserved_s for one in found.between(start, end, Basis.POLLS)]
+
+
+def test_a_killed_node_is_counted_while_the_others_serve():
+    found = polled({A: (5.0, 9.0, PollKind.REFUSED)})
+    assert seconds(found) == pytest.approx([4.0, 0.0, 0.0], abs=0.01)
+    assert seconds(found, 7.0, 8.0) == pytest.approx([1.0, 0.0, 0.0])
+    assert [one.times for one in found.between(0.0, 20.0, Basis.POLLS)] == [1, 0, 0]
+
+
+def test_time_without_reads_on_all_nodes_is_attributed_to_none():
+    kind = PollKind.REFUSED
+    found = polled({A: (5.0, 9.0, kind), B: (6.0, 8.0, kind), C: (7.0, 7.5, kind)})
+    assert seconds(found) == pytest.approx([3.5, 1.5, 0.0], abs=0.01)
+
+
+@pytest.mark.parametrize(("until", "unserved"), [(6.0, 0.0), (9.0, 4.0)])
+def test_silence_counts_once_a_reader_has_given_up(until, unserved):
+    assert seconds(polled({A: (5.0, until, PollKind.TIMEOUT)}))[0] == pytest.approx(unserved, abs=0.01)
+
+
+def test_a_node_that_answers_polls_and_refuses_reads_is_counted():
+    found = polled({A: (12.5, 14.0, PollKind.REFUSED)})
+    for number in range(20):
+        outcome = ReadOutcome.REFUSED if 10 <= number < 13 else ReadOutcome.OK
+        for node in NODES:
+            kept = outcome if node == A else ReadOutcome.OK
+            found.read(RegisterRead("k", node, node, float(number), number + 0.01, kept))
+    assert seconds(found) == pytest.approx([4.0, 0.0, 0.0], abs=0.01)
+
+
+def test_a_node_that_is_away_at_the_end_is_counted_until_then():
+    assert seconds(polled({A: (15.0, 99.0, PollKind.REFUSED)})) == pytest.approx([5.0, 0.0, 0.0])

@@ -1,0 +1,214 @@
+"""What the reads of registers prove."""
+
+from math import inf
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from confman_tui.checks.reads.judgement import Circumstances, Promise, judge
+from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.history.linearizability import Interval, linearizable
+from confman_tui.history.register import (
+    WRITER,
+    Operation,
+    ReadOutcome,
+    RegisterRead,
+    RegisterWrite,
+    apply,
+    history_of,
+)
+from confman_tui.history.write_outcome import WriteOutcome
+from tests.support.every_order import fits_in_some_order
+
+A, B, C = (f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
+KEY = "register-0"
+OK, REFUSED, UNKNOWN = WriteOutcome.ACKNOWLEDGED, WriteOutcome.REFUSED, WriteOutcome.UNKNOWN
+
+
+def write(value, start, end, outcome=OK):
+    return RegisterWrite(KEY, value, start, end, A, outcome)
+
+
+def read(value, start, node=B, *, client="", outcome=ReadOutcome.OK):
+    return RegisterRead(KEY, client or node, node, start, start + 0.01, outcome, value)
+
+
+def judged(writes, reads):
+    return judge(writes, reads, least_reads=1)
+
+
+WRITES = [write(1, 1.0, 1.1), write(2, 2.0, 2.1), write(3, 3.0, 3.1)]
+
+
+def test_reads_of_the_newest_value_are_explained():
+    verdict = judged(WRITES, [read(0, 0.5), read(1, 1.5), read(2, 2.5), read(3, 3.5, C)])
+    assert verdict.linearizable is True
+    assert not verdict.unexplained
+    assert (verdict.reads, verdict.writes, verdict.registers, verdict.stale, verdict.broken) == (4, 3, 1, 0, ())
+
+
+@pytest.mark.parametrize("value", [1, 2])
+def test_a_read_beside_a_write_may_give_either_value(value):
+    assert judged(WRITES, [read(value, 2.05)]).linearizable is True
+
+
+def test_a_stale_read_is_found_with_its_age_and_node():
+    fault = Fault(FaultKind.PAUSE, A, 2.3)
+    verdict = judge(
+        WRITES, [read(2, 2.4, C), read(1, 2.4)], lambda read: Circumstances(fault, read.node != B), least_reads=1
+    )
+    (stale,) = verdict.broken
+    assert verdict.linearizable is False
+    assert (stale.node, stale.value, stale.newest, stale.broke, stale.fault) == (B, 1, 2, (Promise.FRESH,), fault)
+    # The second write took its place between 2.0 and 2.1; the read was sent at 2.4.
+    assert stale.age_s == pytest.approx(0.35)
+    assert stale.uncertainty_s == pytest.approx(0.05)
+    assert (verdict.stale, verdict.stale_by_node, verdict.stale_unready, verdict.oldest_s) == (
+        1,
+        {B: 1},
+        1,
+        stale.age_s,
+    )
+
+
+def test_a_value_older_by_two_writes_has_been_overwritten_by_the_first_of_them():
+    (stale,) = judged(WRITES, [read(1, 4.0)]).broken
+    assert stale.age_s == pytest.approx(1.95)
+    assert stale.newest == 3
+
+
+def test_a_writer_that_reads_an_older_value_than_its_own_is_counted_separately():
+    verdict = judged(WRITES, [read(2, 2.2, client=WRITER), read(1, 2.3, C, client=WRITER)])
+    assert verdict.read_your_writes_broken == verdict.monotonic_broken == verdict.stale == 1
+    assert verdict.broken[0].broke == (Promise.FRESH, Promise.READ_YOUR_WRITES, Promise.MONOTONIC)
+
+
+def test_reads_that_go_back_in_time_beside_a_write_break_no_promise_but_monotony():
+    """While the second write has no answer yet, a client reads its value and then the one before."""
+    verdict = judged([write(1, 1.0, 1.1), write(2, 2.0, 3.0)], [read(2, 2.2), read(1, 2.4)])
+    assert verdict.linearizable is False
+    assert (verdict.stale, verdict.monotonic_broken) == (0, 1)
+
+
+@pytest.mark.parametrize("then", [[2], [1], [2, 2], [1, 1], [1, 2]])
+def test_a_write_of_unknown_outcome_may_happen_late_or_never(then):
+    reads = [read(value, 3.0 + number) for number, value in enumerate(then)]
+    verdict = judged([write(1, 1.0, 1.1), write(2, 2.0, 2.1, UNKNOWN)], reads)
+    assert verdict.linearizable is True
+    assert verdict.broken == ()
+
+
+def test_a_write_of_unknown_outcome_that_happens_after_a_later_one_makes_nothing_stale():
+    verdict = judged([write(1, 1.0, 2.0, UNKNOWN), write(2, 2.5, 2.6)], [read(2, 2.7), read(1, 3.0), read(1, 3.5)])
+    assert verdict.linearizable is True
+    assert verdict.broken == ()
+
+
+@pytest.mark.parametrize(
+    "wrong",
+    [
+        read(7, 2.5),
+        read(3, 2.5),
+        read(0, 2.5, outcome=ReadOutcome.WRONG),
+    ],
+    ids=["never written", "before it was written", "no value of a register"],
+)
+def test_a_value_that_was_never_written_is_wrong(wrong):
+    verdict = judged(WRITES, [read(1, 1.5), wrong])
+    assert verdict.unexplained
+    assert verdict.wrong == 1
+    assert verdict.broken[0].broke == (Promise.WRITTEN,)
+
+
+def test_a_refused_value_that_is_read_is_wrong():
+    verdict = judged([write(1, 1.0, 1.1), write(2, 2.0, 2.1, REFUSED)], [read(2, 3.0)])
+    assert verdict.wrong == 1
+    assert verdict.linearizable is False
+
+
+def test_refused_reads_prove_nothing():
+    verdict = judged(WRITES, [read(3, 3.5), read(0, 3.6, outcome=ReadOutcome.REFUSED)])
+    assert (verdict.reads, verdict.refused, verdict.linearizable) == (1, 1, True)
+
+
+def test_too_few_reads_are_no_verdict():
+    verdict = judge(WRITES, [read(3, 3.5)])
+    assert verdict.linearizable is None
+    assert not verdict.judged
+    assert verdict.note == "1 of 1 registers had fewer than 20 reads: too few to judge"
+
+
+def test_nothing_read_is_no_verdict():
+    verdict = judge([], [])
+    assert not verdict.judged
+    assert verdict.note == "no register was read"
+
+
+def test_a_stale_read_counts_even_where_reads_are_too_few_to_judge():
+    verdict = judge(WRITES, [read(1, 4.0)])
+    assert (verdict.judged, verdict.stale) == (False, 1)
+
+
+def test_registers_are_judged_apart():
+    other = [RegisterWrite("register-1", 1, 5.0, 5.1, A, OK)]
+    reads = [read(3, 3.5), RegisterRead("register-1", B, B, 6.0, 6.1, ReadOutcome.OK, 0)]
+    verdict = judged([*WRITES, *other], reads)
+    assert (verdict.registers, verdict.linearizable, verdict.stale) == (2, False, 1)
+
+
+@st.composite
+def histories(draw):
+    """One writer, one write after another; reads at any time, of any value."""
+    writes, at = [], 0.0
+    for value in range(1, draw(st.integers(1, 6)) + 1):
+        start = at + draw(st.integers(1, 3))
+        at = start + draw(st.integers(1, 4))
+        writes.append(write(value, start, at, draw(st.sampled_from([OK, OK, UNKNOWN, REFUSED]))))
+    reads = []
+    for client in (A, B):
+        at = 0.0
+        for gap, length, value in draw(
+            st.lists(st.tuples(st.integers(0, 9), st.integers(1, 3), st.integers(0, 6)), max_size=4)
+        ):
+            reads.append(RegisterRead(KEY, client, client, at + gap, at + gap + length, ReadOutcome.OK, value))
+            at = reads[-1].end + 0.5
+    return writes, reads
+
+
+@pytest.mark.heavy
+@settings(max_examples=200, deadline=None)
+@given(histories())
+def test_reads_of_writes_with_unknown_outcome_change_no_verdict(
+    history,
+):
+    """By the definition such a write may happen at any time or never."""
+    writes, reads = history
+    by_definition: list[Interval[Operation]] = [Interval(read, read.start, read.end) for read in reads]
+    by_definition += [
+        Interval(write, write.start, write.end if write.outcome is OK else inf)
+        for write in writes
+        if write.outcome is not REFUSED
+    ]
+    assert linearizable(history_of(writes, reads), 0, apply) is fits_in_some_order(by_definition, 0, apply)
+
+
+def test_many_writes_of_unknown_outcome_are_no_more_work():
+    """In a run with many faults there are some beside each of hundreds of reads."""
+    writes = [write(value, value, value + 0.1, UNKNOWN if value % 3 else OK) for value in range(1, 1000)]
+    reads = [read(value - value % 3, value + 0.5) for value in range(3, 1000)]
+    assert judge(writes, reads, most_steps=2000).linearizable is True
+    stale = read(3, 900.7)
+    assert judge(writes, [*reads, stale], most_steps=2000).linearizable is False
+
+
+@pytest.mark.heavy
+@settings(max_examples=500, deadline=None)
+@given(histories())
+def test_a_read_that_broke_a_promise_is_one_that_no_order_explains(
+    history,
+):
+    """What is called stale, wrong or going back is so for certain: the search agrees, which knows none of the rules."""
+    verdict = judged(*history)
+    if verdict.broken:
+        assert verdict.linearizable is False

@@ -1,0 +1,53 @@
+"""What the nodes are, from what they answer."""
+
+import json
+import ssl
+
+import pytest
+
+from confman_tui.clients.detection import find_system
+from confman_tui.clients.tls import plain_context
+from confman_tui.core.errors import ClusterError
+from confman_tui.systems import CONFMAN, SYSTEMS
+from tests.support.odd_servers import answering, free_port, http
+
+ETCD = SYSTEMS["etcd"]
+TLS: ssl.SSLContext = plain_context()
+STATUS = {"header": {"member_id": "7", "raft_term": "3"}, "version": "3.5.16", "leader": "7", "raftTerm": "3"}
+
+
+def etcd(request):
+    assert b"Authorization" not in request
+    asked = request.startswith(b"POST /v3/maintenance/status")
+    return http(200, json.dumps(STATUS)) if asked else http(404, '{"code":5,"message":"Not Found"}')
+
+
+async def test_one_answer_is_enough():
+    async with answering(etcd) as node, answering(lambda request: None) as silent:
+        nodes = (f"http://127.0.0.1:{free_port()}", silent.url, node.url)
+        found = await find_system(nodes, TLS)
+    assert found is not None
+    assert (found.system, found.version) == (ETCD, "3.5.16")
+
+
+async def test_a_node_that_wants_a_user_first_is_known_all_the_same():
+    async with answering(http(401, '{"code":16,"message":"etcdserver: invalid auth token"}')) as node:
+        found = await find_system((node.url,), TLS, (ETCD,))
+    assert found is not None
+    assert found.version == ""
+
+
+async def test_silence_is_no_answer():
+    assert await find_system((f"http://127.0.0.1:{free_port()}",), TLS) is None
+
+
+async def test_something_else_is_told_with_what_was_asked_and_what_came():
+    async with answering(http(404, "<html>nginx</html>")) as node:
+        with pytest.raises(ClusterError) as of_both:
+            await find_system((node.url,), TLS, (CONFMAN, ETCD))
+        with pytest.raises(ClusterError, match="is not Confman: GET /health/ready answers 404"):
+            await find_system((node.url,), TLS, (CONFMAN,))
+    assert str(of_both.value) == (
+        f"{node.url} is neither Confman nor etcd: GET /health/ready answers 404 with '<html>nginx</html>'; "
+        "POST /v3/maintenance/status answers 404 with '<html>nginx</html>'"
+    )

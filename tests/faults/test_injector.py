@@ -1,0 +1,240 @@
+"""What may be done to which node, and what is asked first."""
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from confman_tui.cluster.elections import FaultKind
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.injector import FaultInjector
+from confman_tui.settings.fault_means import FaultMeans
+from tests.support.recording_nodes import NODES, A, B, C, Nodes
+
+KILL, PAUSE, RESUME = FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESUME
+ISOLATE, HEAL, RESTART = FaultKind.ISOLATE, FaultKind.HEAL, FaultKind.RESTART
+
+
+DEMO = FaultMeans(demo=True)
+
+
+def means(allow=True, restart=True):
+    return FaultMeans(signals=allow, commands={RESTART: "run {port}"} if restart else {})
+
+
+class Time:
+    now = 100.0
+
+    def __call__(self):
+        return self.now
+
+
+def demo(nodes=NODES):
+    control = Nodes(nodes)
+    return FaultInjector(nodes, control, control.live, DEMO, clock=Time()), control
+
+
+def local(allow=True, restart=True, nodes=NODES):
+    control = Nodes(nodes)
+    return FaultInjector(nodes, control, control.live, means(allow, restart), clock=Time()), control
+
+
+def test_on_the_demo_cluster_at_once():
+    injector, control = demo()
+    plan = injector.preview(KILL, A)
+    assert (plan.needs_confirmation, plan.warning, plan.target) == (False, "", f"pid 7: {A}")
+    fault = injector.cause(KILL, A)
+    assert (fault.kind, fault.node, fault.at, fault.by) == (KILL, A, 100.0, "you")
+    assert control.did == [("kill", A)]
+    assert injector.standing() == (fault,)
+
+
+@pytest.mark.parametrize("kind", [KILL, PAUSE, ISOLATE])
+def test_without_a_majority_left_it_asks_first(kind):
+    injector, _ = demo()
+    injector.cause(PAUSE, A)
+    plan = injector.preview(kind, B)
+    assert plan.needs_confirmation
+    assert "Only 1 of 3 nodes" in plan.warning
+
+
+def test_it_asks_although_the_polling_has_not_noticed_the_first_fault_yet():
+    control = Nodes()
+    injector = FaultInjector(NODES, control, lambda: NODES, DEMO, clock=Time())
+    injector.cause(ISOLATE, A)
+    assert injector.preview(KILL, B).needs_confirmation
+
+
+@pytest.mark.parametrize("kind", [KILL, PAUSE, ISOLATE])
+def test_the_last_live_node_is_left_alone(kind):
+    injector, control = demo()
+    injector.cause(KILL, A)
+    injector.cause(KILL, B)
+    for ask in (injector.preview, injector.cause):
+        with pytest.raises(FaultRefusedError, match=":6300 is the last live node"):
+            ask(kind, C)
+    assert len(control.did) == 2
+    single, _ = demo((A,))
+    with pytest.raises(FaultRefusedError, match="last live node"):
+        single.cause(kind, A)
+
+
+def test_a_foreign_cluster_needs_leave_and_a_person():
+    injector, control = local(allow=False)
+    for kind in (KILL, PAUSE):
+        with pytest.raises(FaultRefusedError, match="--allow-faults"):
+            injector.cause(kind, A)
+    assert control.did == []
+    injector, control = local()
+    plan = injector.preview(PAUSE, A)
+    assert (plan.needs_confirmation, plan.warning) == (True, "")
+    injector.cause(PAUSE, A)
+    assert not injector.preview(RESUME, A).needs_confirmation
+
+
+@pytest.mark.parametrize(("is_demo", "at"), [(True, 100.0), (False, 100.2)])
+def test_the_fault_is_stamped_when_the_signal_is_sent(is_demo, at):
+    """The demo sends it first and waits; for another cluster the process is looked for first."""
+    injector, control = demo() if is_demo else local()
+    kill = control.kill
+
+    def slow(node):
+        injector._clock.now += 0.2  # type: ignore[attr-defined]
+        kill(node)
+
+    control.kill = slow  # type: ignore[method-assign]
+    injector = FaultInjector(NODES, control, control.live, DEMO if is_demo else means(), clock=injector._clock)
+    assert injector.cause(KILL, A).at == at
+
+
+def test_a_foreign_kill_without_a_restart_command_is_described_as_such():
+    injector, _ = local(restart=False)
+    assert "can't be undone" in injector.preview(KILL, A).warning
+    assert injector.preview(PAUSE, A).warning == ""
+    injector.cause(KILL, A)
+    done, failed = injector.revive()
+    assert done == ()
+    assert "--restart-cmd" in failed[0]
+    assert ":6100" in failed[0]
+
+
+@pytest.mark.parametrize("kind", [ISOLATE, HEAL])
+def test_isolating_is_for_the_demo_cluster(kind):
+    injector, _ = local()
+    with pytest.raises(FaultRefusedError, match="demo cluster only"):
+        injector.cause(kind, A)
+
+
+def test_a_process_that_does_not_answer_like_confman_is_left_alone():
+    control = Nodes()
+    injector = FaultInjector(NODES, control, lambda: (B, C), means(), clock=Time())
+    with pytest.raises(FaultRefusedError, match=":6100 does not answer like a node of the cluster"):
+        injector.preview(KILL, A)
+    assert control.did == []
+
+
+def test_unknown_nodes_and_doubled_faults_are_refused():
+    injector, _ = demo()
+    with pytest.raises(FaultRefusedError, match="is not one of this cluster's nodes"):
+        injector.cause(KILL, "http://127.0.0.1:9")
+    injector.cause(PAUSE, A)
+    with pytest.raises(FaultRefusedError, match=":6100 is paused already"):
+        injector.cause(PAUSE, A)
+    injector.cause(KILL, A)
+    for kind in (KILL, PAUSE, ISOLATE):
+        with pytest.raises(FaultRefusedError, match="killed already"):
+            injector.cause(kind, A)
+    for kind in (RESUME, HEAL):
+        with pytest.raises(FaultRefusedError, match="nothing to undo"):
+            injector.cause(kind, A)
+    with pytest.raises(FaultRefusedError, match="nothing to undo"):
+        injector.cause(RESTART, B)
+
+
+def test_revive_undoes_everything_once():
+    injector, control = demo()
+    injector.cause(KILL, A)
+    injector.cause(PAUSE, B)
+    injector.cause(ISOLATE, B)
+    done, failed = injector.revive("drill")
+    assert failed == ()
+    assert {(fault.kind, fault.node, fault.by) for fault in done} == {
+        (RESTART, A, "drill"),
+        (RESUME, B, "drill"),
+        (HEAL, B, "drill"),
+    }
+    assert control.dead | control.paused | control.cut == set()
+    assert injector.revive() == ((), ())
+
+
+def test_a_failed_revival_is_reported_and_the_fault_remains():
+    injector, control = demo()
+    injector.cause(KILL, A)
+    control.fails = "no such program"
+    assert injector.revive() == ((), ("no such program",))
+    with pytest.raises(FaultRefusedError, match="no such program"):
+        injector.preview(KILL, B)
+    control.fails = ""
+    assert len(injector.revive()[0]) == 1
+
+
+def test_resume_all_resumes_and_does_nothing_else():
+    injector, control = demo()
+    injector.cause(KILL, A)
+    injector.cause(PAUSE, B)
+    [fault] = injector.resume_all()
+    assert (fault.kind, fault.node, fault.by) == (RESUME, B, "exit")
+    assert control.did[-1] == ("resume", B)
+    assert A in control.dead
+
+
+def test_a_node_that_somebody_else_brought_back_can_be_hurt_again():
+    injector, control = demo()
+    injector.cause(KILL, A)
+    control.dead.clear()
+    with pytest.raises(FaultRefusedError, match="killed already"):
+        injector.cause(KILL, A)
+    injector._clock.now += 10.0  # type: ignore[attr-defined]
+    injector.cause(KILL, A)
+    assert control.did == [("kill", A), ("kill", A)]
+
+
+@given(st.lists(st.tuples(st.sampled_from(list(FaultKind)), st.sampled_from(NODES)), max_size=30), st.booleans())
+def test_one_node_always_stays_up_and_all_others_return(asked, is_demo):
+    injector, control = demo() if is_demo else local()
+    for kind, node in asked:
+        try:
+            plan = injector.preview(kind, node)
+            unhurt = set(NODES) - control.dead - control.paused - control.cut
+            injector.cause(kind, node)
+        except FaultRefusedError:
+            continue
+        left = set(NODES) - control.dead - control.paused - control.cut
+        assert left
+        if len(unhurt) >= 2 > len(left):
+            assert plan.needs_confirmation
+    injector.revive()
+    assert control.dead | control.paused | control.cut == set()
+    assert injector.standing() == ()
+
+
+def test_worse_links_take_no_node_away_and_one_healing_undoes_all_of_them():
+    injector, control = demo()
+    assert not injector.preview(FaultKind.SLOW, A).needs_confirmation
+    slow = injector.cause(FaultKind.SLOW, A, amount=0.35)
+    lose = injector.cause(FaultKind.LOSE, A)
+    assert (slow.amount, lose.amount) == (0.35, 0.2)
+    injector.cause(FaultKind.SLOW, B)
+    assert control.did == [("slow 0.35", A), ("lose 0.2", A), ("slow 0.2", B)]
+    assert not injector.preview(KILL, C).needs_confirmation
+    injector.cause(FaultKind.MUTE, A)
+    assert injector.preview(KILL, C).needs_confirmation
+    assert [fault.kind for fault in injector.revive()[0]] == [HEAL, HEAL]
+    assert injector.standing() == ()
+
+
+@pytest.mark.parametrize("kind", [FaultKind.MUTE, FaultKind.DEAFEN, FaultKind.SLOW, FaultKind.LOSE])
+def test_other_clusters_links_are_not_ours(kind):
+    injector, control = local()
+    with pytest.raises(FaultRefusedError, match="on the demo cluster only"):
+        injector.cause(kind, A)
+    assert control.did == []

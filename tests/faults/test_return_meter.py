@@ -1,0 +1,212 @@
+"""What follows the end of a fault, in made-up time."""
+
+import pytest
+
+from confman_tui.cluster.downtime.gaps import WriteStream
+from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.view import ViewMachine
+from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.return_meter import AFTER_S, STEPS_LIMIT_S, ReturnMeter
+from confman_tui.history.register import ReadOutcome, RegisterRead, RegisterWrite
+from confman_tui.history.write_outcome import WriteOutcome
+from tests.support.timelines import FAST, NODES, answer
+
+A, B, C = NODES
+AT = 1000.0
+"""When the node is resumed."""
+KEY = "register"
+
+
+class Story:
+    """A cluster led by B with 50 writes a second, in which A is resumed at `AT`."""
+
+    def __init__(self):
+        self.writes = WriteStream()
+        self.meter = ReturnMeter(self.writes)
+        self.machine = ViewMachine(NODES)
+        self.returned: list[NodeReturn] = []
+        self.at = AT - 20
+        self.number = 0
+        self.meter.load_changed(AT - 20)
+        self.meter.fault(Fault(FaultKind.PAUSE, A, AT - 8))
+        self.poll(A, AT - 10, "leader", A, 1)
+        for node in (B, C):
+            self.poll(node, AT - 3, "leader" if node == B else "follower", B, 2)
+
+    def poll(self, node, sent, role, leader, term, took=FAST):
+        poll = answer(node, sent, role, leader, term, took=took)
+        self.machine.apply(poll)
+        self.meter.polled(poll, self.machine.view(poll.answered))
+
+    def resume(self):
+        self.meter.fault(Fault(FaultKind.RESUME, A, AT, "schedule"))
+
+    def write(self, value, start):
+        self.meter.operation(RegisterWrite(KEY, value, start, start + 0.01, B, WriteOutcome.ACKNOWLEDGED))
+
+    def read(self, value, start, node=A):
+        self.meter.operation(RegisterRead(KEY, node, node, start, start + 0.002, ReadOutcome.OK, value))
+
+    def run(self, until, slow=(0.0, 0.0), share=0.5):
+        """Writes go on, fewer of them in one stretch; they began 20 s before the return."""
+        while self.at < until:
+            self.at += 0.02
+            self.number += 1
+            if not slow[0] <= self.at < slow[1] or self.number % 10 < 10 * share:
+                self.writes.started(self.at - 0.005)
+                self.writes.acknowledged(self.at, self.at - 0.005, node=B)
+            if self.number % 10 == 0 and self.at > AT:
+                self.tick(self.at)
+
+    def tick(self, now):
+        self.writes.drain(now)
+        self.returned += self.meter.tick(now)
+
+    def caught_up(self):
+        """The usual return: each step 50 ms after the one before."""
+        self.resume()
+        self.poll(A, AT + 0.05, "follower", None, 1)
+        self.write(1, AT + 0.01)
+        self.read(0, AT + 0.06)
+        self.poll(A, AT + 0.1, "follower", B, 2)
+        self.read(1, AT + 0.15)
+
+
+def test_each_step_is_the_moment_at_which_it_was_shown():
+    story = Story()
+    story.caught_up()
+    story.run(AT + 0.4)
+    (steps,) = story.returned
+    assert (steps.node, steps.fault, steps.by, steps.away_s, steps.over) == (A, FaultKind.PAUSE, "schedule", 8.0, False)
+    assert steps.answers_s == pytest.approx(0.05 + FAST)
+    assert steps.follows_s == pytest.approx(0.1 + FAST)
+    assert steps.caught_up_s == steps.total_s == pytest.approx(0.152)
+    assert steps.uncertainty_s == pytest.approx(0.092), "from the read before, sent at 0.06, to the end of this"
+    story.run(AT + 0.15 + AFTER_S + 0.5)
+    costs = story.returned[1]
+    assert len(story.returned) == 2
+    assert (costs.over, costs.cost, costs.dip_s, costs.writes_failed, costs.election_s) == (True, False, 0.0, 0, None)
+
+
+def test_a_poll_sent_before_the_end_of_the_fault_only_shows_that_the_node_answers():
+    story = Story()
+    story.resume()
+    story.poll(A, AT - 0.3, "leader", A, 1, took=0.305)
+    story.write(1, AT - 0.1)
+    story.read(1, AT - 0.05)
+    story.run(AT + 3.0)
+    assert story.returned == []
+    story.poll(A, AT + 3.0, "follower", B, 2)
+    story.write(2, AT + 3.0)
+    story.read(1, AT + 3.1)
+    story.tick(AT + 3.2)
+    assert story.returned == [], "an older value than the newest acknowledged one"
+    story.read(2, AT + 3.2)
+    story.tick(AT + 3.3)
+    (steps,) = story.returned
+    assert steps.answers_s == pytest.approx(0.005)
+    assert steps.follows_s == pytest.approx(3.0 + FAST)
+    assert steps.caught_up_s == pytest.approx(3.202)
+
+
+def test_a_node_that_follows_and_refuses_reads_has_not_caught_up():
+    story = Story()
+    story.resume()
+    story.poll(A, AT + 0.1, "follower", B, 2)
+    story.write(1, AT + 0.1)
+    for number in range(10):
+        start = AT + 0.2 + number
+        story.meter.operation(RegisterRead(KEY, A, A, start, start + 0.9, ReadOutcome.REFUSED))
+    story.run(AT + 10.0)
+    assert story.returned == []
+    so_far = story.meter.so_far(Fault(FaultKind.RESUME, A, AT))
+    assert so_far is not None
+    assert so_far.follows_s == pytest.approx(0.1 + FAST)
+    assert so_far.caught_up_s is None
+    story.read(1, AT + 10.2)
+    story.run(AT + 10.5)
+    assert story.returned[0].caught_up_s == pytest.approx(10.202)
+    assert story.returned[0].uncertainty_s == pytest.approx(1.002), "since the last refused read was sent"
+    assert story.returned[0].answers_s == pytest.approx(0.1 + FAST)
+
+
+def test_a_read_shows_that_a_node_answers_before_a_poll_does():
+    story = Story()
+    story.resume()
+    story.read(0, AT - 0.001)
+    story.poll(A, AT + 0.4, "follower", B, 2)
+    story.write(1, AT + 0.1)
+    story.read(1, AT + 0.5)
+    story.run(AT + 0.8)
+    assert story.returned[0].answers_s == pytest.approx(0.001)
+
+
+@pytest.mark.parametrize(("slow", "share"), [((AT + 0.2, AT + 0.7), 0.0), ((AT + 0.5, AT + 2.0), 0.5)])
+def test_a_dip_is_as_long_and_as_deep_as_it_was(slow, share):
+    story = Story()
+    story.caught_up()
+    story.run(AT + 6.0, slow, share)
+    cost = story.returned[-1]
+    assert cost.dip_s == pytest.approx(slow[1] - slow[0], abs=0.11)
+    assert cost.dip_share == pytest.approx(share, abs=0.08)
+    assert cost.writes_missed == pytest.approx(50 * (1 - share) * (slow[1] - slow[0]), abs=6)
+
+
+def test_a_dip_that_lasts_is_waited_for():
+    story = Story()
+    story.caught_up()
+    story.run(AT + 4.0, (AT + 1.0, AT + 5.0))
+    assert [found.over for found in story.returned] == [False]
+    story.run(AT + 6.0, (AT + 1.0, AT + 5.0))
+    assert story.returned[-1].dip_s == pytest.approx(4.0, abs=0.11)
+
+
+def test_no_dip_is_reported_without_a_steady_load_before():
+    story = Story()
+    story.meter.load_changed(AT - 0.5)
+    story.caught_up()
+    story.run(AT + 5.0)
+    assert story.returned[-1].over
+    assert story.returned[-1].dip_s is None
+
+
+def lost(origin, fault, first_write_s):
+    return Election(origin, fault, B, C, 2, 3, 1, 0.0, None, None, None, None, first_write_s, None, 0.05, 0.0)
+
+
+def test_an_election_that_no_other_fault_explains_is_the_returns():
+    story = Story()
+    story.caught_up()
+    story.meter.election(lost(AT + 1.2, None, None), over=False)
+    story.run(AT + 4.0)
+    assert not story.returned[-1].over, "it goes on"
+    story.meter.election(lost(AT + 1.2, None, 3.0), over=True)
+    story.run(AT + 4.5)
+    assert not story.returned[-1].over, "what follows it belongs to it"
+    story.run(AT + 4.2 + AFTER_S + 0.5)
+    assert story.returned[-1].election_s == pytest.approx(1.2)
+    assert story.returned[-1].new_leader == C
+
+
+def test_the_next_fault_ends_what_a_return_may_have_cost():
+    story = Story()
+    story.caught_up()
+    story.run(AT + 0.5)
+    kill = Fault(FaultKind.KILL, B, AT + 0.6)
+    story.meter.fault(kill)
+    story.meter.election(lost(AT + 0.6, kill, None), over=False)
+    story.writes.evidence.failed(AT + 0.3, B)
+    story.writes.evidence.failed(AT + 0.7, B)
+    story.tick(AT + 0.8)
+    cost = story.returned[-1]
+    assert (cost.over, cost.writes_failed, cost.election_s) == (True, 1, None)
+
+
+def test_a_node_that_never_answers_is_given_up():
+    story = Story()
+    story.resume()
+    story.tick(AT + STEPS_LIMIT_S - 1)
+    assert story.returned == []
+    story.tick(AT + STEPS_LIMIT_S + 1)
+    assert story.returned[0].answers_s is None
+    assert story.returned[0].total_s is None

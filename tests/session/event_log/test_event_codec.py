@@ -1,0 +1,97 @@
+"""Events as lines of JSON, and back."""
+
+from collections.abc import Mapping
+from dataclasses import fields, is_dataclass, replace
+from typing import get_args
+
+import msgspec
+import pytest
+
+from confman_tui.session.event_log.event_codec import EVENT_TYPES, EventCodec, EventLineError, UnknownEventError
+from confman_tui.session.events import Event, Level, NoticeGiven, SampleRecorded
+from confman_tui.tui.charts.latency_classes import LatencyClasses
+from tests.support.any_value import AnyValue
+from tests.support.screen_story import START, drill, election_run, sample, saturated_run, stall
+
+CODEC = EventCodec()
+
+
+def back(event):
+    """The event after it was a line."""
+    at, name, held = CODEC.split(CODEC.encode(START, event))
+    assert at == START
+    return CODEC.decode(name, held)
+
+
+def same(one, other):
+    """Equal, and of the same types all the way down: tuples are no lists, keys of mappings no texts."""
+    if isinstance(one, Mapping):
+        return set(one) == set(other) and all(same(one[key], other[key]) for key in one)
+    if isinstance(one, tuple):
+        return type(other) is tuple and len(one) == len(other) and all(map(same, one, other))
+    if is_dataclass(one):
+        names = [field.name for field in fields(one) if field.name != "latencies"]
+        return type(one) is type(other) and all(same(getattr(one, name), getattr(other, name)) for name in names)
+    return type(one) is type(other) and one == other
+
+
+def test_every_event_is_known():
+    assert set(EVENT_TYPES.values()) == set(get_args(Event))
+    assert len(EVENT_TYPES) == len(get_args(Event))
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize("kind", get_args(Event), ids=lambda kind: kind.__name__)
+def test_every_event_comes_back(kind):
+    """Whatever its fields hold; an event or a field whose type the codec does not know fails here."""
+    for seed in range(25):
+        event = AnyValue(seed).of(kind)
+        read = back(event)
+        assert read == event
+        assert same(event, read)
+
+
+def test_the_stories_come_back():
+    events = [event for _, event in (*election_run(START), *saturated_run(START), *stall(START))]
+    for event in (*events, *drill(START, 4)):
+        assert same(event, back(event))
+
+
+def test_the_latencies_of_a_second_give_the_same_histogram():
+    whole = sample(START, 900)
+    read = back(SampleRecorded("write-10u", whole, None, 6))
+    assert isinstance(read, SampleRecorded)
+    assert LatencyClasses(read.sample.latencies).classes == LatencyClasses(whole.latencies).classes
+    assert len(read.sample.latencies) < len(whole.latencies)
+    assert all(isinstance(key, int) for key in read.sample.latencies)
+
+
+def test_half_a_character_from_a_node_is_replaced():
+    event = NoticeGiven(Level.WARNING, "node said \ud800!", START)
+    assert back(event) == replace(event, text="node said ?!")
+
+
+def test_fields_of_later_versions_are_ignored_and_missing_ones_have_their_default():
+    event = NoticeGiven(Level.INFO, "hello", START)
+    document = msgspec.json.decode(CODEC.encode(START, event))
+    document[2]["colour"] = "green"
+    del document[2]["calls_for"]
+    _, name, held = CODEC.split(msgspec.json.encode(document))
+    assert CODEC.decode(name, held) == event
+
+
+@pytest.mark.parametrize(
+    "line", [b"", b"{", b"[]", b'[1.0,"NoticeGiven"]', b'["now","NoticeGiven",{}]', b"[" * 5000, b"\xff\xfe"]
+)
+def test_a_damaged_line_is_an_error_of_its_own(line):
+    with pytest.raises(EventLineError):
+        CODEC.split(line)
+
+
+def test_unknown_and_malformed_events_are_distinguished():
+    with pytest.raises(UnknownEventError):
+        CODEC.decode("MoonRose", b"{}")
+    with pytest.raises(EventLineError):
+        CODEC.decode("NoticeGiven", b'{"level":"loud","text":"","at":1}')
+    with pytest.raises(EventLineError):
+        CODEC.decode("NoticeGiven", b"[" * 100_000)

@@ -1,0 +1,216 @@
+"""A run's events as a file: written beside the run, read after a kill, however damaged."""
+
+import gzip
+import signal
+import subprocess
+import sys
+from functools import partial
+from pathlib import Path
+
+import msgspec
+import pytest
+
+from confman_tui.results.files import event_lines
+from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.session.event_log import event_file
+from confman_tui.session.event_log.event_codec import EventCodec
+from confman_tui.session.event_log.event_file import EventsWriter
+from confman_tui.session.event_log.event_reader import EventsReader
+from confman_tui.session.events import Level, NoticeGiven
+from tests.support.screen_story import START, election_run
+from tests.support.waiting import wait_for
+
+STORY = list(election_run(START))
+
+
+def write(path, events=STORY):
+    """The file of these events."""
+    writer = EventsWriter(path, START)
+    for at, event in events:
+        writer.write(at, event)
+    writer.close()
+    assert not writer.error
+    assert writer.lost == 0
+    return path
+
+
+def notice(number):
+    """One of many events."""
+    return START + number, NoticeGiven(Level.INFO, f"notice {number} " + "x" * (number % 50), START + number)
+
+
+def packed(lines, header=b'{"confman_tui_events":1}'):
+    """A file of these lines."""
+    return gzip.compress(b"".join(line + b"\n" for line in (header, *lines)), mtime=0)
+
+
+def test_written_data_is_read_back(tmp_path):
+    reader = EventsReader(write(tmp_path / "events.ndjson.gz"))
+    assert list(reader) == STORY
+    assert list(reader) == STORY, "and again"
+    assert (reader.started, reader.version, reader.newer, reader.remark) == (START, 1, False, "")
+
+
+def test_gzip_reads_it_too_a_line_an_event(tmp_path):
+    text = gzip.decompress(write(tmp_path / "events.ndjson.gz").read_bytes())
+    lines = text.splitlines()
+    assert len(lines) == len(STORY) + 1
+    assert msgspec.json.decode(lines[0])["started"] == START
+    assert msgspec.json.decode(lines[1])[1] == type(STORY[0][1]).__name__
+
+
+def test_it_is_read_after_a_kill(tmp_path):
+    """The program is killed with SIGKILL while it writes: what was written a second before is there."""
+    path = tmp_path / "events.ndjson.gz"
+    script = (
+        "import sys, time\n"
+        "from pathlib import Path\n"
+        "from confman_tui.session.event_log.event_file import EventsWriter\n"
+        "from confman_tui.session.events import Level, NoticeGiven\n"
+        "writer = EventsWriter(Path(sys.argv[1]))\n"
+        "for number in range(500): writer.write(number, NoticeGiven(Level.INFO, f'notice {number}', number))\n"
+        "print('written', flush=True)\n"
+        "time.sleep(600)\n"
+    )
+    child = subprocess.Popen([sys.executable, "-c", script, str(path)], stdout=subprocess.PIPE)
+    try:
+        assert child.stdout is not None
+        assert child.stdout.readline() == b"written\n"
+        wait_for(lambda: path.stat().st_size > 0 and sum(1 for _ in EventsReader(path)) == 500)
+    finally:
+        child.send_signal(signal.SIGKILL)
+        child.wait()
+        child.stdout.close() if child.stdout is not None else None
+    reader = EventsReader(path)
+    assert [at for at, _ in reader] == list(range(500))
+    assert reader.damaged == 0
+
+
+@pytest.mark.parametrize("share", [0.05, 0.3, 0.7, 0.999])
+def test_a_file_that_is_cut_off_is_read_so_far(tmp_path, share):
+    path = write(tmp_path / "events.ndjson.gz", [notice(number) for number in range(2000)])
+    whole = path.read_bytes()
+    path.write_bytes(whole[: int(len(whole) * share)])
+    try:
+        found = list(EventsReader(path))
+    except ResultsError:
+        assert share < 0.1
+        return
+    assert found == [notice(number) for number in range(len(found))]
+
+
+def test_damage_costs_the_rest_of_its_member_and_is_counted(tmp_path, monkeypatch):
+    monkeypatch.setattr(event_file, "MEMBER_FLUSHES", 1)
+    monkeypatch.setattr(event_file, "FLUSH_S", 0.02)
+    path = tmp_path / "events.ndjson.gz"
+    writer = EventsWriter(path)
+
+    def larger(than):
+        return path.stat().st_size > than
+
+    for number in range(3000):
+        size = path.stat().st_size
+        writer.write(*notice(number))
+        if number % 500 == 499:
+            wait_for(partial(larger, size))
+    writer.close()
+    data = bytearray(path.read_bytes())
+    members = [place for place in range(len(data)) if data.startswith(b"\x1f\x8b\x08", place)]
+    assert len(members) >= 4
+    hit = len(members) // 2
+    for place in range(members[hit] + 10, members[hit] + 25):
+        data[place] ^= 0xFF
+    path.write_bytes(data)
+    reader = EventsReader(path)
+    found = {at - START for at, _ in reader}
+    assert reader.damaged == 1
+    assert "damaged" in reader.remark
+    assert {0, 2999} <= found < set(range(3000))
+
+
+def test_damaged_and_unknown_lines_are_skipped_and_counted(tmp_path):
+    codec = EventCodec()
+    good = [codec.encode(*notice(number)) for number in range(3)]
+    strange = [
+        *(b"no json", b'[1.0,"NoticeGiven",{"level":"loud"}]', b'[1e400,"NoticeGiven",{}]'),
+        *(b'[1e12,"NoticeGiven",{"level":"info","text":"","at":1}]', b'[2.0,"MoonRose",{}]', b"[" * 3000),
+    ]
+    path = tmp_path / "events.ndjson.gz"
+    path.write_bytes(packed([good[0], *strange, good[1], b"", good[2]]))
+    reader = EventsReader(path)
+    assert list(reader) == [notice(number) for number in range(3)]
+    assert (reader.damaged, reader.unknown) == (5, 1)
+    assert reader.remark == (
+        "events.ndjson.gz: 5 damaged parts were left out; an event of a kind that this version does not know"
+    )
+
+
+def test_times_never_go_back(tmp_path):
+    codec = EventCodec()
+    path = tmp_path / "events.ndjson.gz"
+    path.write_bytes(packed([codec.encode(at, notice(0)[1]) for at in (5.0, 3.0, 7.0)]))
+    assert [at for at, _ in EventsReader(path)] == [5.0, 5.0, 7.0]
+
+
+def test_a_newer_version_is_reported_and_read_as_far_as_possible(tmp_path):
+    path = tmp_path / "events.ndjson.gz"
+    path.write_bytes(packed([EventCodec().encode(*notice(0))], b'{"confman_tui_events":2,"started":5,"colour":1}'))
+    reader = EventsReader(path)
+    assert reader.newer
+    assert "newer version (2; this program reads 1)" in reader.remark
+    assert list(reader) == [notice(0)]
+
+
+@pytest.mark.parametrize(
+    "content",
+    [b"", b"hello", packed([], b"[]"), packed([], b'{"a":1}'), packed([], b"\xff"), gzip.compress(b"", mtime=0)[:9]],
+    ids=["empty", "text", "a list", "another object", "no text", "a cut head"],
+)
+def test_other_files_are_refused(tmp_path, content):
+    path = tmp_path / "events.ndjson.gz"
+    path.write_bytes(content)
+    with pytest.raises(ResultsError, match="is no file of events, or its beginning is damaged"):
+        EventsReader(path)
+
+
+def test_a_missing_file_and_a_huge_one_are_named(tmp_path, monkeypatch):
+    with pytest.raises(ResultsError, match=r"gone\.gz is missing"):
+        EventsReader(tmp_path / "gone.gz")
+    path = write(tmp_path / "events.ndjson.gz")
+    monkeypatch.setattr(event_lines, "MOST_FILE_BYTES", 100)
+    with pytest.raises(ResultsError, match="is larger than"):
+        EventsReader(path)
+
+
+def test_a_bomb_is_cut(tmp_path, monkeypatch):
+    """Neither endless lines nor endless data fill the memory."""
+    monkeypatch.setattr(event_lines, "MOST_LINE_BYTES", 10_000)
+    monkeypatch.setattr(event_lines, "MOST_PLAIN_BYTES", 8_000_000)
+    good = EventCodec().encode(*notice(0))
+    path = tmp_path / "events.ndjson.gz"
+    path.write_bytes(packed([good, b" " * 3_000_000, good, b" " * 20_000_000, good]))
+    reader = EventsReader(path)
+    assert [event for _, event in reader] == [notice(0)[1], notice(0)[1]]
+    assert reader.damaged == 1
+    assert reader.cut
+    assert "more than is read" in reader.remark
+
+
+def test_a_full_disk_is_reported_once_and_the_run_goes_on(tmp_path):
+    """Linux's /dev/full takes nothing."""
+    if not Path("/dev/full").exists():
+        pytest.skip("no /dev/full here")
+    said: list[str] = []
+    writer = EventsWriter(Path("/dev/full"), on_error=said.append)
+    writer.write(*notice(0))
+    wait_for(lambda: bool(writer.error))
+    for number in range(1, 5):
+        writer.write(*notice(number))
+    writer.close()
+    assert said == ["/dev/full can't be written: the disk is full"]
+    assert writer.lost >= 4
+
+
+def test_a_file_that_can_not_be_created_is_reported(tmp_path):
+    with pytest.raises(ResultsError, match="can't be written: no such file"):
+        EventsWriter(tmp_path / "no folder" / "events.ndjson.gz")

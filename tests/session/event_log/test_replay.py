@@ -1,0 +1,143 @@
+"""A recording, its clock, and what stands in the session's place."""
+
+from __future__ import annotations
+
+import inspect
+from typing import Any
+
+import pytest
+
+from confman_tui.cluster.elections import FaultKind
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.session.commands import SessionCommands
+from confman_tui.session.event_log.replay import REFUSED, SPEEDS, RecordedEvents, ReplayClock, ReplaySession
+from confman_tui.session.events import Event, Level, NoticeGiven
+from confman_tui.settings.volume import Volume
+from tests.support.event_files import record
+from tests.support.screen_story import START, election_run
+
+STORY = list(election_run(START))
+
+
+def notices(*times):
+    """A notice at each of these."""
+    return [(at, NoticeGiven(Level.INFO, f"at {at}", at)) for at in times]
+
+
+def session_of(path):
+    """A replay of that file, and the time that passes for the person."""
+    recording, passed = RecordedEvents(path), [100.0]
+    clock = ReplayClock(recording.start, recording.end, lambda: passed[0])
+    return ReplaySession(recording, clock), clock, passed
+
+
+def test_the_recording_begins_with_its_run(tmp_path):
+    """Events from before say how things stood then; they are no idle time at the start."""
+    recording = RecordedEvents(record(tmp_path, notices(10.0, 500.0, 520.0), started=500.0))
+    assert (recording.start, recording.end, recording.seconds, len(recording)) == (500.0, 520.0, 20.0, 3)
+    assert recording.count_until(recording.start) == 2
+
+
+def test_a_recording_without_an_event_is_none(tmp_path):
+    with pytest.raises(ResultsError, match="holds no event"):
+        RecordedEvents(record(tmp_path, []))
+
+
+def test_a_time_far_ahead_is_damage(tmp_path):
+    recording = RecordedEvents(record(tmp_path, notices(10.0, 20.0, 30.0, 1e9)))
+    assert recording.end == 30.0
+    assert "a damaged part was left out" in recording.remark
+
+
+def test_a_skipped_event_stays_skipped_and_is_counted_once(tmp_path):
+    recording = RecordedEvents(record(tmp_path, notices(10.0, 11.0, 12.0)))
+    for _ in range(2):
+        recording.leave_out(1, ValueError("makes no sense"))
+    assert [at for at, _ in recording.events(0, 3)] == [10.0, 12.0]
+    assert "a damaged part was left out" in recording.remark
+
+
+def test_events_are_due_when_the_clock_reaches_them(tmp_path):
+    session, clock, passed = session_of(record(tmp_path, STORY))
+    found = list(session.due())
+    assert {at for at, _ in found} == {START}
+    for _ in range(4000):
+        passed[0] += 0.0371
+        found += session.due()
+    assert found == STORY
+    assert clock.ended
+    assert list(session.due()) == []
+
+
+def test_seeking_skips_or_gives_again(tmp_path):
+    session, clock, _ = session_of(record(tmp_path, STORY))
+    before = session.seek(START + 50)
+    assert before == sum(at <= START + 50 for at, _ in STORY)
+    assert list(session.due()) == []
+    session.seek(START + 40)
+    clock.seek(START + 42)
+    assert [at for at, _ in session.due()] == [at for at, _ in STORY if START + 40 < at <= START + 42]
+
+
+def test_the_clock_has_speeds_pauses_and_ends():
+    passed = [7.0]
+    clock = ReplayClock(1000.0, 1060.0, lambda: passed[0])
+    passed[0] += 2
+    assert clock() == 1002.0
+    clock.pause()
+    passed[0] += 50
+    assert (clock(), clock.paused) == (1002.0, True)
+    clock.pause(False)
+    assert clock.change_speed(1)
+    passed[0] += 3
+    assert (clock(), clock.position, clock.speed) == (1008.0, 8.0, 2.0)
+    clock.seek(5000.0)
+    assert (clock(), clock.ended) == (1060.0, True)
+    clock.seek(-5.0)
+    assert clock() == 1000.0
+    passed[0] += 1e6
+    assert clock() == 1060.0
+
+
+def test_the_clock_has_no_other_speeds():
+    clock = ReplayClock(0.0, 1.0, lambda: 0.0)
+    while clock.change_speed(1):
+        pass
+    assert clock.speed == SPEEDS[-1] == 64.0
+    while clock.change_speed(-1):
+        pass
+    assert clock.speed == SPEEDS[0] == 0.25
+
+
+_QUIET = {"start", "note_screen_lag", "preview_fault", "quit", "leave_behind", "join"}
+_ARGUMENTS: dict[str, tuple[Any, ...]] = {
+    "seed_after_all": (Volume(1, 1),),
+    "run_scenarios": (["write-10u"],),
+    "choose_tier": ("large",),
+    "override": (1, 2.0),
+    "change_rate": (1.1,),
+    "vary": ((), (), 0.0, 1),
+    "sweep": ((100,),),
+    "cause_fault": (FaultKind.KILL, "http://127.0.0.1:6100"),
+    "drill": (FaultKind.KILL, 3),
+}
+
+
+def test_every_command_is_refused_by_a_notice(tmp_path):
+    """A command that is added to the protocol is missing here until it is refused, too."""
+    session, _, _ = session_of(record(tmp_path, STORY))
+    said: list[Event] = []
+    session.start(said.append)
+    commands = {name for name, _ in inspect.getmembers(SessionCommands, inspect.isfunction) if name[0] != "_"}
+    for name in sorted(commands - _QUIET):
+        said.clear()
+        getattr(session, name)(*_ARGUMENTS.get(name, ()))
+        assert [event.text for event in said if isinstance(event, NoticeGiven)] == [REFUSED], name
+    with pytest.raises(FaultRefusedError, match="This is a replay"):
+        session.preview_fault(FaultKind.KILL, "http://127.0.0.1:6100")
+    said.clear()
+    session.quit()
+    assert session.join(0.0)
+    assert session.leave_behind() == ""
+    assert said == []

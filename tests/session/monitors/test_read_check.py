@@ -1,0 +1,204 @@
+"""Reads that are checked beside a run: shown at once, judged at its end, and what that means for the exit code."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.checks.reads.judgement import Promise, ReadsVerdict
+from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.states import ClusterView, NodeState, NodeView
+from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
+from confman_tui.history.register import Operation, ReadOutcome, RegisterRead, RegisterWrite
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.results.files.reads_files import write_reads
+from confman_tui.results.tables.read_words import read_check_words, short_read_check_words
+from confman_tui.session.events import Event, ReadsJudged, RegistersRead, ScenarioEnded
+from confman_tui.session.exit_reasons import ExitReasons
+from confman_tui.session.monitors.read_check import ReadCheck
+from confman_tui.settings.resolution import resolve
+from tests.support import result_samples
+from tests.support.waiting import until
+
+A, B = "http://127.0.0.1:6100", "http://127.0.0.1:6200"
+
+
+class Registers:
+    """Stands for the monitor: takes what it is asked for, and gives the operations of a test."""
+
+    def __init__(self):
+        self.run_ids: list[str] = []
+        self.stopped = 0
+        self.view = ClusterView(1.0, (NodeView(A, NodeState.LEADER), NodeView(B, NodeState.NOT_READY)), A, 1)
+        self.on_register: Callable[[Operation], None] = lambda operation: None
+
+    @property
+    def observer(self):
+        return self
+
+    def start_registers(self, run_id):
+        self.run_ids.append(run_id)
+
+    async def stop_registers(self):
+        self.stopped += 1
+
+    def drop_registers(self):
+        self.stopped += 1
+
+
+def check_of(flags, faults=()):
+    settings = resolve("bench", flags, {}, None, None).settings
+    registers, events = Registers(), list[Event]()
+    return ReadCheck(settings, registers, lambda: faults, events.append, lambda: 50.0), registers, events  # type: ignore[arg-type]
+
+
+def write(value, start):
+    return RegisterWrite("r", value, start, start + 0.1, A, WriteOutcome.ACKNOWLEDGED)
+
+
+def read(value, start, outcome=ReadOutcome.OK):
+    return RegisterRead("r", B, B, start, start + 0.01, outcome, value)
+
+
+STALE: list[Operation] = [write(1, 1.0), write(2, 2.0), read(2, 2.5), read(1, 3.0), read(0, 3.1, ReadOutcome.REFUSED)]
+
+
+@pytest.mark.parametrize(
+    ("flags", "scenario", "wanted"),
+    [
+        ({}, "write-10u", False),
+        ({}, "drill", True),
+        ({"check-reads": "off"}, "drill", False),
+        ({"check-reads": "on"}, "read-10u", True),
+        ({"check-reads": "strict"}, "mixed-10u", True),
+    ],
+)
+async def test_reads_are_checked_in_drills_and_where_it_is_asked_for(flags, scenario, wanted):
+    check, registers, events = check_of(flags)
+    check.begin(scenario)
+    assert len(registers.run_ids) == wanted
+    assert (await check.end(scenario) is not None) is wanted
+    assert registers.stopped == wanted
+    assert len(events) == wanted
+
+
+async def test_a_stale_read_is_shown_at_once_and_judged_at_the_end():
+    fault = Fault(FaultKind.PAUSE, A, 2.2)
+    check, registers, events = check_of({"check-reads": "strict"}, (fault,))
+    check.begin("write-10u")
+    for operation in STALE:
+        registers.on_register(operation)
+    await until(lambda: bool(events))
+    (shown,) = events
+    assert isinstance(shown, RegistersRead)
+    assert [counts[1:] for counts in shown.counts] == [(1, 0, 0), (0, 1, 0), (0, 0, 1)]
+    assert shown.first == shown.oldest
+    assert shown.first is not None
+    assert (shown.first.node, shown.first.fault, shown.first.ready) == (B, fault, False)
+    verdict = await check.end("write-10u")
+    assert verdict is not None
+    assert (verdict.stale, verdict.reads, verdict.refused, verdict.stale_by_node) == (1, 2, 1, {B: 1})
+    assert verdict.note == "1 of 1 registers had fewer than 20 reads: too few to judge"
+    assert isinstance(events[-1], ReadsJudged)
+    check.begin("write-10u")
+    assert len(set(registers.run_ids)) == 2, "no run writes another's registers"
+    again = await check.end("write-10u")
+    assert again is not None
+    assert again.reads == 0
+
+
+async def test_a_value_is_fresh_that_is_read_before_its_write_is_known_to_have_ended():
+    check, registers, events = check_of({"check-reads": "on"})
+    check.begin("write-10u")
+    for operation in (write(1, 1.0), read(2, 2.02), write(2, 2.0), read(2, 2.5)):
+        registers.on_register(operation)
+    await until(lambda: bool(events))
+    (shown,) = events
+    assert isinstance(shown, RegistersRead)
+    assert [counts[1:] for counts in shown.counts] == [(1, 0, 0), (1, 0, 0)]
+    assert shown.first is None
+    check.drop()
+
+
+async def test_a_read_after_a_fault_is_over_belongs_to_it_for_a_while_and_longer_where_it_was_this_nodes():
+    others, own = ((Fault(FaultKind.PAUSE, node, 1.5), Fault(FaultKind.RESUME, node, 2.5)) for node in (A, B))
+    for faults, at, known in (
+        *((others, 3.0, True), (others, 7.0, True), (others, 9.0, False)),
+        *((own, 9.0, True), (own, 60.0, True), (own, 65.0, False)),
+    ):
+        check, registers, _ = check_of({"check-reads": "on"}, faults)
+        check.begin("write-10u")
+        for operation in (write(1, 1.0), write(2, 2.0), read(1, at)):
+            registers.on_register(operation)
+        verdict = await check.end("write-10u")
+        assert verdict is not None
+        assert (verdict.broken[0].fault is not None) is known
+
+
+async def test_a_run_that_broke_down_has_its_registers_dropped():
+    check, registers, events = check_of({"check-reads": "on"})
+    check.begin("write-10u")
+    check.drop()
+    registers.on_register(read(1, 1.0))
+    assert registers.stopped == 1
+    assert await check.end("write-10u") is None
+    assert events == []
+
+
+UNEXPLAINED = ReadsVerdict(
+    reads=100, writes=50, registers=1, linearizable=False, stale=2, stale_by_node={B: 2}, oldest_s=0.5
+)
+
+
+@pytest.mark.parametrize(
+    ("verdict", "strict", "code"),
+    [
+        (UNEXPLAINED, True, EXIT_UNEXPLAINED_READ),
+        (UNEXPLAINED, False, 0),
+        (ReadsVerdict(reads=100, registers=1, linearizable=True), True, 0),
+        (ReadsVerdict(reads=5, registers=1, note="too few"), True, 0),
+        (ReadsVerdict(reads=100, registers=1, linearizable=True, wrong=1), True, EXIT_UNEXPLAINED_READ),
+    ],
+)
+def test_only_strict_makes_a_read_that_no_order_explains_a_failure(verdict, strict, code):
+    reasons = ExitReasons()
+    reasons.take(ScenarioEnded(result_samples.result(reads_verdict=verdict, strict_reads=strict)))
+    assert reasons.code == code
+
+
+def test_the_verdict_in_words():
+    unready = replace(UNEXPLAINED, stale_unready=1)
+    assert read_check_words(unready) == (
+        "100 read, 2 stale (up to 0.50 ± 0.01 s, :6200 2, 1 while not ready): not linearizable"
+    )
+    assert read_check_words(UNEXPLAINED) == "100 read, 2 stale (up to 0.50 ± 0.01 s, :6200 2): not linearizable"
+    assert short_read_check_words(UNEXPLAINED) == "2 stale reads, up to 0.50 ± 0.01 s old"
+    few = ReadsVerdict(reads=5, refused=3, registers=1, note="too few")
+    assert read_check_words(few) == "5 read, 3 without an answer, none stale: not judged (too few)"
+    assert short_read_check_words(few) == "reads not judged"
+    wrong = ReadsVerdict(
+        reads=30, registers=1, linearizable=False, wrong=1, monotonic_broken=2, read_your_writes_broken=1
+    )
+    assert read_check_words(wrong) == (
+        "30 read, none stale, 1 of its writer's own older than it wrote, 2 older than the same client had read, "
+        "1 of what nobody had written: not linearizable"
+    )
+
+
+async def test_each_broken_read_has_a_row(tmp_path):
+    check, registers, _ = check_of({"check-reads": "on"})
+    check.begin("write-10u")
+    for operation in STALE:
+        registers.on_register(operation)
+    verdict = await check.end("write-10u")
+    path = write_reads(tmp_path, "small", "write-10u", verdict)
+    assert path is not None
+    heading, row = path.read_text().splitlines()
+    cells = dict(zip(heading.split(","), row.split(","), strict=True))
+    assert (cells["node"], cells["value"], cells["newest"], cells["ready"]) == (B, "1", "2", "0")
+    assert cells["broke"] == f"{Promise.FRESH}; {Promise.MONOTONIC}"
+    assert float(cells["age_s"]) == pytest.approx(0.95)
+    assert write_reads(tmp_path, "small", "write-10u", None) is None
+    assert not path.exists(), "it would contradict a run whose reads were not checked"

@@ -1,0 +1,32 @@
+"""What a generator that was the limit does to a drill's verdict."""
+
+import pytest
+
+from confman_tui.core import errors
+from confman_tui.load.saturation import GeneratorBound
+from confman_tui.results.verdict import State, verdict_of
+from confman_tui.session.events import DrillEnded
+from confman_tui.session.running.drill import with_load
+from tests.support import result_samples
+
+
+@pytest.mark.parametrize(
+    ("code", "strict", "expected", "state"),
+    [
+        (errors.EXIT_OK, True, errors.EXIT_GENERATOR_BOUND, State.FAILED),
+        (errors.EXIT_NO_SUCCESS, True, errors.EXIT_GENERATOR_BOUND, State.FAILED),
+        (errors.EXIT_UNAVAILABLE, True, errors.EXIT_UNAVAILABLE, State.FAILED),
+        (errors.EXIT_LOST, True, errors.EXIT_LOST, State.FAILED),
+        (errors.EXIT_OK, False, errors.EXIT_OK, State.MARKED),
+    ],
+)
+def test_a_drill_says_it_in_its_verdict(code, strict, expected, state):
+    bound = GeneratorBound(4, "the load's loop was up to 45 ms late", "fewer users")
+    before = (errors.ExitReason(code, "drill: something"),) if code else ()
+    ended = DrillEnded((), None, "5 rounds, nothing lost", before)
+    load = result_samples.result(verification=None, generator_bound=bound, strict=strict)
+    judged = with_load(ended, load)
+    assert (judged.exit_code, verdict_of(judged).state) == (expected, state)
+    assert judged.verdict == (
+        "5 rounds, nothing lost; the generator was the limit: the load's loop was up to 45 ms late"
+    )

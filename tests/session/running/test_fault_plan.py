@@ -1,0 +1,51 @@
+"""What of a schedule is refused before anything is started."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import pytest
+
+from confman_tui.core.errors import UsageError
+from confman_tui.session.running.fault_plan import check_faults, faults_of_run, schedule_words
+from confman_tui.settings import resolve
+from confman_tui.settings.fault_schedule import written
+
+Given = dict[str, str | bool | Sequence[str]]
+HEADLESS: Given = {"headless": True, "demo": True, "scenario": ("write-10u",)}
+
+
+def test_every_run_that_was_asked_for_must_be_long_enough():
+    check_faults(resolve("bench", {**HEADLESS, "faults": "kill leader @10s for 5s"}, {}).settings)
+    shorter: list[Given] = [
+        {"duration": "12"},
+        {"users": "1,2", "step": "12"},
+        {"scenario": ("mixed-10u", "write-1u")},
+    ]
+    for flags in shorter:
+        asked: Given = {**HEADLESS, "faults": "kill leader @10s for 6s", **flags}
+        with pytest.raises(UsageError, match=r"--faults: 'kill leader @10s for 6s' is behind the end of the run"):
+            check_faults(resolve("bench", asked, {}).settings)
+    check_faults(resolve("bench", {**HEADLESS, "faults": "kill leader @10s for 6s", "warmup": "1s"}, {}).settings)
+
+
+def test_another_cluster_than_the_demos_needs_more():
+    flags = {"nodes": "http://127.0.0.1:1,http://127.0.0.1:2,http://127.0.0.1:3", "host": "http://127.0.0.1:1"}
+    wrong: list[tuple[str, Given, str]] = [
+        ("pause leader @1s for 1s", {}, "needs --allow-faults"),
+        ("pause node:4 @1s for 1s", {"allow-faults": True}, "no node 4, the cluster has 3 nodes"),
+        ("kill leader @1s for 1s", {"allow-faults": True}, "no --restart-cmd"),
+        ("mute leader @1s for 1s", {"allow-faults": True}, "demo cluster only"),
+    ]
+    for faults, more, said in wrong:
+        with pytest.raises(UsageError, match=said):
+            check_faults(resolve("bench", {**flags, **more, "faults": faults}, {}).settings)
+
+
+def test_random_faults_fit_the_run_and_are_shown_with_their_seed():
+    settings = resolve("bench", {**HEADLESS, "faults": "random:3", "seed": "7"}, {}).settings
+    drawn = faults_of_run(settings, nodes=3, demo=True, ends_s=15.0)
+    assert drawn == faults_of_run(settings, nodes=3, demo=True, ends_s=15.0)
+    assert len(drawn) == 3
+    assert schedule_words(settings, drawn) == (f"faults of this run: {written(drawn)} (--faults random:3 --seed 7)")
+    assert faults_of_run(settings, nodes=3, demo=True, ends_s=None) == ()

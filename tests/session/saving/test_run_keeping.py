@@ -1,0 +1,224 @@
+"""A session keeps a folder for each run, complete at the run's end, and reports problems at once."""
+
+import json
+from contextlib import asynccontextmanager
+from dataclasses import replace
+
+import pytest
+from hdrh.histogram import HdrHistogram
+from hdrh.log import HistogramLogReader
+
+from confman_tui.cli import make_demo
+from confman_tui.core.errors import EXIT_UNWRITTEN
+from confman_tui.load.engine import EngineClosedError
+from confman_tui.load.histogram import DIGITS, HIGHEST_US, LOWEST_US
+from confman_tui.results.store.run_folder import RUNS
+from confman_tui.results.store.run_store import RunStore
+from confman_tui.session.event_log.event_reader import EventsReader
+from confman_tui.session.event_log.recording import EVENTS
+from confman_tui.session.events import NoticeGiven, SampleRecorded, ScenarioEnded, ScenarioStarted
+from confman_tui.session.running import changes
+from confman_tui.session.running.series import run_series, run_sweep
+from confman_tui.session.saving.run_manifest import planned
+from confman_tui.session.session import Session
+from tests.support.kept_files import contents
+from tests.support.keys import ADMIN
+from tests.support.load_runs import plan
+from tests.support.lying_servers import LyingCluster
+from tests.support.session_events import RecordedEvents, settings_for
+from tests.support.waiting import DEADLINE_S
+
+FILES = ("stats.csv", "stats_history.csv", "timeline.csv", "elections.csv", "summary.json")
+SHORT = ("duration", "400ms")
+
+
+@asynccontextmanager
+async def opened(home, *flags):
+    """A session on a cluster that behaves, closed at the end."""
+    recorded = RecordedEvents()
+    with LyingCluster(lambda *_: None) as cluster:
+        session = Session(settings_for(cluster.nodes, home, *flags), recorded, make_demo)
+        try:
+            await session.open()
+            yield session, recorded
+        finally:
+            await session.close()
+
+
+def store_in(home):
+    return RunStore(home / "results")
+
+
+def logged(run, kind):
+    """How many latencies the log of reads or writes holds, over all seconds."""
+    reader = HistogramLogReader(str(run.path(kind)), HdrHistogram(LOWEST_US, HIGHEST_US, DIGITS))
+    total = 0
+    while (histogram := reader.get_next_interval_histogram()) is not None:
+        total += histogram.total_count
+    reader.close()
+    return total
+
+
+@pytest.mark.parametrize(("write_share", "size"), [(1.0, 100), (0.2, 100), (0.0, 1_024_000)])
+def test_a_runs_payload_is_what_it_writes_or_else_what_it_reads(write_share, size):
+    """The tier large-1mb is read in values of 1 MB, whatever --payload says."""
+    run = replace(plan(write_share=write_share, payload=100), seeded_bytes=1_024_000)
+    assert planned(run, 20)["payload_bytes"] == size
+
+
+@pytest.mark.heavy
+async def test_each_of_repeated_runs_is_kept_and_the_latest_stands_at_the_top(tmp_path):
+    flags = (SHORT, ("repeat", "2"), ("label", f"with {ADMIN}"))
+    async with opened(tmp_path, *flags) as (session, recorded):
+        (result,) = await run_series(session, ["mixed-10u"])
+    store = store_in(tmp_path)
+    newest, first = store.runs()
+    assert store.problems == ()
+    assert (newest.group, newest.repeat, newest.repeats) == (first.id, 2, 2)
+    assert first.id.endswith("-mixed-10u-small")
+    assert result.run_id == newest.id
+    for one in (first, newest):
+        assert (one.kind, one.complete, one.users, one.tier) == ("scenario", True, 10, "small")
+        assert (one.payload_bytes, one.reads, one.parent) == (1024, "all", "")
+        assert one.entries_before is not None
+        assert one.entries_before >= 100
+        assert one.figures.verdict == "ok"
+        assert one.watch is not None
+        assert one.watch.polls is not None
+        run = store.find(one.id)
+        for kind in FILES:
+            assert run.path(kind).stat().st_size > 0, kind
+        own = run.result()
+        assert own is not None
+        assert (own.repeats, own.run_id) == ((), one.id)
+        assert own.outcome.requests == one.figures.requests
+        assert logged(run, "read.hlog") == own.outcome.reads_ok > 0
+        assert logged(run, "write.hlog") == own.outcome.writes_ok > 0
+    starts = [n for n, event in enumerate(recorded.events) if isinstance(event, ScenarioStarted)]
+    ends = [n for n, event in enumerate(recorded.events) if isinstance(event, ScenarioEnded)]
+    for one, start, end in zip((first, newest), starts, ends, strict=True):
+        assert_every_event(store.find(one.id), recorded.events[start : end + 1])
+    top = tmp_path / "results"
+    for kind in FILES:
+        assert (top / f"small-mixed-10u_{kind}").is_file()
+    assert len(json.loads((top / "small-mixed-10u_summary.json").read_text())["repeats"]) == 2
+    stats = store.find(newest.id).path("stats.csv")
+    assert (top / stats.name).read_bytes() == stats.read_bytes()
+    assert_without_the_key(top)
+
+
+def assert_without_the_key(folder):
+    """No kept file holds the API key, packed ones included."""
+    held = list(contents(folder))
+    assert len(held) > 10
+    for path, content in held:
+        assert ADMIN.encode() not in content, path
+
+
+def assert_every_event(run, shown):
+    """The file has what a front end got from the run's start to its end, and before it how things stood."""
+    reader = EventsReader(run.path(EVENTS))
+    kept = list(reader)
+    assert (reader.damaged, reader.unknown) == (0, 0)
+    names = [type(event).__name__ for _, event in kept]
+    assert names[:3] == ["ConfigurationChanged", "PhaseChanged", "ClusterChanged"]
+    began = names.index("ScenarioStarted")
+    wanted = [type(event).__name__ for event in shown]
+    assert names[began : began + len(wanted)] == wanted
+    assert [at for at, _ in kept] == sorted(at for at, _ in kept)
+    assert reader.started <= kept[0][0]
+
+
+@pytest.mark.heavy
+async def test_a_series_a_sweep_and_each_of_their_steps_are_kept(tmp_path):
+    async with opened(tmp_path, ("users", "1,2"), ("step", "300ms"), ("warmup", "0")) as (session, _):
+        await run_series(session, ["write-1u"])
+        (series,) = session.series
+        changes.override(session, None, 0.3, None)
+        changes.plan_sweep(session, (110,))
+        await run_sweep(session)
+    store = store_in(tmp_path)
+    (sweep,) = [one for one in store.runs() if one.kind == "sweep"]
+    assert sweep.id.endswith("-sweep-small")
+    assert sweep.complete
+    sizes = store.steps(store.find(sweep.id))
+    assert [one.manifest.scenario for one in sizes] == ["read-1u", "write-1u"]
+    # a write of the probe that was counted may be gone since
+    assert all((one.manifest.entries_before or 0) > 100 for one in sizes)
+    whole = store.find(series.run_id)
+    assert (whole.manifest.kind, whole.manifest.complete) == ("series", True)
+    assert whole.id.endswith("-write-1u-users-small")
+    kept_series = whole.series()
+    assert kept_series is not None
+    assert [point.value for point in kept_series.points] == [1, 2]
+    steps = store.steps(whole)
+    assert [(one.manifest.kind, one.manifest.users) for one in steps] == [("step", 1), ("step", 2)]
+    assert [one.manifest.scenario for one in steps] == ["write-1u", "write-2u"]
+    assert len(store.runs()) == 6
+    for one, point in zip(steps, series.points, strict=True):
+        own = one.result()
+        assert own is not None
+        assert own.outcome.requests == point.results[0].outcome.requests
+        assert logged(one, "write.hlog") == own.outcome.writes_ok
+        assert not list(one.folder.glob("read.hlog"))
+    names = {path.name for path in (tmp_path / "results").iterdir()}
+    assert {"small-write-1u_users.csv", "small-write-1u_users.json", "small-write-1u-users-2_timeline.csv"} <= names
+    assert "small-write-1u_summary.json" not in names, "an ordinary run's"
+
+
+@pytest.mark.heavy
+async def test_a_run_that_can_not_be_kept_is_reported_at_once_and_still_runs(tmp_path):
+    """Its files stand in the output folder all the same."""
+    (tmp_path / "results").mkdir()
+    (tmp_path / "results" / RUNS).write_text("somebody's file")
+    async with opened(tmp_path, SHORT) as (session, recorded):
+        (result,) = await run_series(session, ["write-1u"])
+    assert result.outcome.writes_ok > 0
+    assert result.run_id == ""
+    assert session.exit_reasons.code == EXIT_UNWRITTEN
+    noticed = next(n for n, event in enumerate(recorded.events) if isinstance(event, NoticeGiven) and event.calls_for)
+    seconds = next(n for n, event in enumerate(recorded.events) if isinstance(event, SampleRecorded))
+    assert noticed < seconds
+    assert recorded.texts().count("the run can't be kept there") == 1
+    for kind in FILES:
+        assert (tmp_path / "results" / f"small-write-1u_{kind}").is_file()
+
+
+@pytest.mark.heavy
+async def test_a_disk_that_fills_up_in_the_middle_costs_the_run_nothing_else(tmp_path):
+    """A folder that is taken away stands for it: earlier runs are whole, and the figures are there."""
+    async with opened(tmp_path, SHORT) as (session, recorded):
+        await run_series(session, ["write-1u"])
+        (earlier,) = store_in(tmp_path).runs()
+        folder, before = store_in(tmp_path).find(earlier.id).folder, dict[str, bytes]()
+
+        def take_away():
+            before.update({path.name: path.read_bytes() for path in folder.iterdir()})
+            (second,) = [
+                path for path in (tmp_path / "results" / RUNS).iterdir() if path.is_dir() and path.name != earlier.id
+            ]
+            second.rename(tmp_path / "away")
+            second.write_text("no folder")
+
+        recorded.when(lambda event: isinstance(event, SampleRecorded), take_away)
+        (result,) = await run_series(session, ["write-1u"])
+    assert result.outcome.writes_ok > 0
+    assert session.exit_reasons.code == EXIT_UNWRITTEN
+    assert len(before) > 5
+    assert {path.name: path.read_bytes() for path in folder.iterdir()} == before
+
+
+@pytest.mark.heavy
+async def test_a_run_that_breaks_down_is_marked(tmp_path):
+    """The engine refuses: the folder says that the run is not complete, and that nobody works on it any more."""
+    async with opened(tmp_path, SHORT) as (session, recorded):
+
+        def close_engine():
+            session.engine.close(DEADLINE_S)
+
+        recorded.when(lambda event: isinstance(event, ScenarioStarted), close_engine)
+        with pytest.raises(EngineClosedError):
+            await run_series(session, ["write-1u"])
+    runs = store_in(tmp_path).runs()
+    assert [one.complete for one in runs] == [False]
+    assert runs[0].ended is not None

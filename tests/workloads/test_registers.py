@@ -1,0 +1,187 @@
+"""Registers that are written and read beside a run, by the process that polls."""
+
+import asyncio
+import contextlib
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from random import Random
+
+import pytest
+
+from confman_tui.checks.durability.ledger import WriteBook
+from confman_tui.checks.reads.judgement import Promise, judge
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.cluster.watch_mode import WatchPace
+from confman_tui.core.clock import now
+from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.history.linearizability import linearizable
+from confman_tui.history.register import (
+    WRITER,
+    ReadOutcome,
+    RegisterPace,
+    RegisterRead,
+    RegisterWrite,
+    apply,
+    history_of,
+)
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.observer.client import Observer
+from confman_tui.observer.messages import ObserverOptions
+from confman_tui.settings.tiers import REGISTER_NAMESPACE
+from confman_tui.workloads.registers import register_value, value_in
+from tests.support.demo_client import wait_agreed
+from tests.support.every_order import TooManyOrders, fits_in_some_order
+from tests.support.keys import ADMIN
+from tests.support.lagging_servers import Lagging
+from tests.support.waiting import until
+
+
+@pytest.mark.parametrize(
+    ("text", "value"),
+    [
+        (register_value("abc", 1), 1),
+        (register_value("abc", 12345), 12345),
+        (register_value("xyz", 1), None),
+        ("register abc 0", None),
+        ("register abc 01", None),
+        ("register abc 1\n", None),
+        ("register abc ١", None),
+        ("", None),
+    ],
+)
+def test_only_what_the_run_wrote_is_a_value(text, value):
+    assert value_in("abc", text) == value
+
+
+KEPT = WriteOutcome.ACKNOWLEDGED
+
+
+def with_an_older_value(reads, chance):
+    """The reads, of which one gave something smaller."""
+    place = chance.choice([place for place, read in enumerate(reads) if read.value > 0])
+    return [*reads[:place], replace(reads[place], value=chance.randrange(reads[place].value)), *reads[place + 1 :]]
+
+
+class Registers:
+    """An observer that writes and reads registers, and what it reported."""
+
+    def __init__(self, nodes):
+        self.writes: list[RegisterWrite] = []
+        self.reads: list[RegisterRead] = []
+        times = SharedWriteTimes()
+        self.observer = Observer(
+            ObserverOptions(
+                nodes,
+                ADMIN,
+                WatchPace(0.25, 0.25, 0.0),
+                registers=RegisterPace(registers=2, reads_per_s=25, writes_per_s=25),
+            ),
+            WriteBook(times),
+            times,
+            lambda poll: None,
+            on_trouble=lambda text: None,
+            on_register=self._take,
+        )
+
+    def _take(self, operation):
+        if isinstance(operation, RegisterWrite):
+            self.writes.append(operation)
+        else:
+            self.reads.append(operation)
+
+    def reads_by(self, client):
+        return [read for read in self.reads if read.client == client and read.outcome is ReadOutcome.OK]
+
+
+@asynccontextmanager
+async def registers(nodes, run_id):
+    watched = Registers(nodes)
+    await watched.observer.start()
+    try:
+        watched.observer.start_registers(run_id)
+        yield watched
+    finally:
+        await watched.observer.stop()
+
+
+async def test_every_node_is_read_and_all_of_it_is_explained(demo):
+    began = now()
+    async with registers(demo.urls, "a1") as watched:
+        await until(lambda: all(len(watched.reads_by(client)) >= 15 for client in (WRITER, *demo.urls)))
+        await watched.observer.stop_registers()
+        known = len(watched.reads)
+        assert {write.outcome for write in watched.writes[:-1]} == {WriteOutcome.ACKNOWLEDGED}
+        operations: list[RegisterWrite | RegisterRead] = [*watched.writes, *watched.reads]
+        assert all(began < one.start <= one.end < now() for one in operations)
+        assert [write.value for write in watched.writes] == list(range(1, len(watched.writes) + 1))
+        assert len({write.key for write in watched.writes}) == 2
+        verdict = judge(watched.writes, watched.reads)
+        assert verdict.linearizable is True, verdict.broken
+        # a follower may be a moment behind its leader: Confman's reads wait for that, and the demo's do
+        assert verdict.stale == verdict.wrong == 0
+        async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
+            entries = await client.list_entries(demo.urls[0], REGISTER_NAMESPACE)
+            assert {entry.key for entry in entries} == {write.key for write in watched.writes}
+            for entry in entries:
+                await client.delete_entry(demo.urls[0], REGISTER_NAMESPACE, entry.key)
+        assert len(watched.reads) == known, "it was stopped"
+
+
+@pytest.mark.heavy
+async def test_each_read_that_is_stale_by_200_ms_is_found_with_its_node():
+    async with Lagging(behind_s=0.2) as cluster, registers(cluster.urls, "b2") as watched:
+        await until(lambda: all(len(watched.reads_by(client)) >= 20 for client in cluster.urls))
+        assert judge(watched.writes, watched.reads).linearizable is True
+        for _ in range(10):
+            cluster.planted = True
+            await until(lambda: not cluster.planted)
+        seen = len(watched.reads)
+        await until(lambda: len(watched.reads) >= seen + 10)
+        await watched.observer.stop_registers()
+        verdict = judge(watched.writes, watched.reads)
+        assert verdict.linearizable is False
+        found = [(one.key, register_value("b2", one.value)) for one in verdict.broken if Promise.FRESH in one.broke]
+        assert found == cluster.stale
+        assert verdict.stale_by_node == {cluster.urls[2]: 10}
+        assert {one.node for one in verdict.broken} == {cluster.urls[2]}
+        assert verdict.oldest_s is not None
+        assert verdict.oldest_s + verdict.oldest_uncertainty_s > 0.2
+
+
+async def pause_the_leader(cluster, watched, run_id):
+    """Registers of their own are written and read from before a pause until the node that led is read again."""
+    leader = await asyncio.to_thread(wait_agreed, cluster)
+    watched.writes.clear()
+    watched.reads.clear()
+    watched.observer.start_registers(run_id)
+    await until(lambda: all(len(watched.reads_by(client)) >= 3 for client in (WRITER, *cluster.urls)))
+    paused = now()
+    cluster.pause(leader)
+    try:
+        await until(lambda: any(one.start > paused and one.outcome is KEPT for one in watched.writes))
+    finally:
+        cluster.resume(leader)
+    resumed = now()
+    await until(lambda: sum(one.start > resumed for one in watched.reads_by(leader)) >= 5)
+    await watched.observer.stop_registers()
+
+
+@pytest.mark.slow
+async def test_over_thirty_pauses_of_leaders_each_verdict_is_that_of_trying_every_order(mortal):
+    """Of what was read, and of the same with one older value in it."""
+    verdicts: list[bool] = []
+    async with registers(mortal.urls, "c0") as watched:
+        await watched.observer.stop_registers()
+        for pause in range(30):
+            await pause_the_leader(mortal, watched, f"c{pause + 1}")
+            for key in {write.key for write in watched.writes}:
+                writes = [write for write in watched.writes if write.key == key]
+                reads = [read for read in watched.reads if read.key == key]
+                for seen in (reads, with_an_older_value(reads, Random(pause))):
+                    history = history_of(writes, seen)
+                    # On a busy machine requests may overlap so much that there are too many orders to try.
+                    with contextlib.suppress(TooManyOrders):
+                        verdicts.append(fits_in_some_order(history, 0, apply))
+                        assert linearizable(history, 0, apply) is verdicts[-1]
+    assert len(verdicts) >= 60
+    assert set(verdicts) == {True, False}
