@@ -29,6 +29,7 @@ from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import ROUTES, TargetBoard, Targets
 from confman_tui.settings.scenarios import Reads, Target
 from confman_tui.settings.values import MAX_PAYLOAD, shown
+from confman_tui.settings.workload import Workload
 from confman_tui.workloads.data.key_registry import read_registry
 
 _SIGN_EVERY_S = 0.05
@@ -190,8 +191,7 @@ def from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writ
         users=0,
         duration_s=None,
         target=Target.LEADER,
-        write_share=0.0,
-        wait_s=(0.0, 0.0),
+        workload=Workload.put_get(0.0),
         payload_bytes=int(size),
         namespaces=namespaces,
         keys=read_registry(Path(variables["BENCH_KEY_REGISTRY_FILE"])) if reads else (),

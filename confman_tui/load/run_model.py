@@ -13,6 +13,7 @@ from pathlib import Path
 from confman_tui.clients.tls import MACHINE_CAS, TlsOptions
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads, Target
+from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
 from confman_tui.systems.interface import Access
 
@@ -76,8 +77,7 @@ class RunPlan:
     duration_s: float | None
     """None: until it is stopped."""
     target: Target
-    write_share: float
-    wait_s: tuple[float, float]
+    workload: Workload
     payload_bytes: int
     namespaces: tuple[str, ...]
     """Namespaces that writes go to."""
@@ -111,6 +111,16 @@ class RunPlan:
     write to."""
     full_history: bool = False
     """Whether Locust's ``_stats_history.csv`` has rows for each kind of request (`CsvFiles`)."""
+
+    @property
+    def write_share(self) -> float:
+        """Share of writes among the requests, 0 to 1."""
+        return self.workload.write_share
+
+    @property
+    def wait_s(self) -> tuple[float, float]:
+        """Minimum and maximum think time, in seconds."""
+        return self.workload.think_s
 
     @property
     def writes_to(self) -> Reads:

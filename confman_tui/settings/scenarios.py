@@ -9,6 +9,8 @@ import re
 from dataclasses import dataclass
 from enum import StrEnum
 
+from confman_tui.settings.workload import Workload
+
 
 class Target(StrEnum):
     """Which nodes a scenario's requests go to."""
@@ -52,21 +54,30 @@ class Scenario:
     users: int
     duration_s: float
     target: Target
-    write_share: float
-    """Share of writes among the requests, 0 to 1."""
-    wait_s: tuple[float, float]
-    """Least and most seconds that a user waits between requests."""
+    workload: Workload
     in_suite: bool
     """One of the original suite's five, which ``all`` runs in turn."""
+    rate: float | None = None
+    """Requests per second of an open loop, unless ``--rate`` is given. None: closed loop."""
+
+    @property
+    def write_share(self) -> float:
+        """Share of writes among the requests, 0 to 1."""
+        return self.workload.write_share
+
+    @property
+    def wait_s(self) -> tuple[float, float]:
+        """Minimum and maximum think time, in seconds."""
+        return self.workload.think_s
 
 
 CATALOGUE: tuple[Scenario, ...] = (
-    Scenario("1", "write-1u", 1, 15.0, Target.LEADER, 1.0, (0.05, 0.1), in_suite=True),
-    Scenario("2", "write-10u", 10, 15.0, Target.LEADER, 1.0, (0.05, 0.1), in_suite=True),
-    Scenario("3", "read-1u", 1, 15.0, Target.ANY, 0.0, (0.0, 0.0), in_suite=True),
-    Scenario("4", "read-10u", 10, 15.0, Target.ANY, 0.0, (0.0, 0.0), in_suite=True),
-    Scenario("5", "mixed-10u", 10, 30.0, Target.ANY, 0.2, (0.01, 0.05), in_suite=True),
-    Scenario("6", "write-stress-10u", 10, 15.0, Target.LEADER, 1.0, (0.0, 0.0), in_suite=False),
+    Scenario("1", "write-1u", 1, 15.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=True),
+    Scenario("2", "write-10u", 10, 15.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=True),
+    Scenario("3", "read-1u", 1, 15.0, Target.ANY, Workload.put_get(0.0), in_suite=True),
+    Scenario("4", "read-10u", 10, 15.0, Target.ANY, Workload.put_get(0.0), in_suite=True),
+    Scenario("5", "mixed-10u", 10, 30.0, Target.ANY, Workload.put_get(0.2, (0.01, 0.05)), in_suite=True),
+    Scenario("6", "write-stress-10u", 10, 15.0, Target.LEADER, Workload.put_get(1.0), in_suite=False),
 )
 
 

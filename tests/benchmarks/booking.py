@@ -20,6 +20,7 @@ import psutil
 from confman_tui.checks.durability.ledger import WriteBook
 from confman_tui.core.clock import now
 from confman_tui.history.write_outcome import WriteObserver, WriteOutcome
+from confman_tui.settings.workload import Workload
 from tests.support.keys import ADMIN
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
@@ -107,7 +108,7 @@ def engine_runs(pairs: int, seconds: float) -> bool:
     from confman_tui.settings.scenarios import Target
     from tests.support.confman_server import Server
 
-    plan = RunPlan("booking", 10, seconds, Target.LEADER, 1.0, (0.0, 0.0), 1024, NAMESPACES[:5], (), ADMIN)
+    plan = RunPlan("booking", 10, seconds, Target.LEADER, Workload.put_get(1.0), 1024, NAMESPACES[:5], (), ADMIN)
 
     def run(engine: Engine, book: WriteBook | None) -> tuple[float, float]:
         cpu = time.process_time()

@@ -16,6 +16,7 @@ from confman_tui.load.engine import Engine
 from confman_tui.load.locust_setup import prepare
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.settings.scenarios import Target
+from confman_tui.settings.workload import Workload
 from confman_tui.workloads.data.key_registry import read_registry
 from tests.support.keys import ADMIN
 
@@ -48,8 +49,7 @@ def main() -> None:
         users=options.users,
         duration_s=options.seconds,
         target=Target.ANY,
-        write_share=0.0,
-        wait_s=(0.0, 0.0),
+        workload=Workload.put_get(0.0),
         payload_bytes=1024,
         namespaces=("bench-small-000",),
         keys=keys,

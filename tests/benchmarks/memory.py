@@ -34,6 +34,7 @@ from typing import Any, NamedTuple, TextIO
 import psutil
 
 from confman_tui.checks.durability.ledger import WriteLedger
+from confman_tui.settings.workload import Workload
 
 BOUND_MB = 250
 SHARES = {"reads": 0.0, "mixed": 0.2, "writes": 1.0}
@@ -214,8 +215,7 @@ def run_plan(kind: str, seconds: int) -> Any:
         50,
         float(seconds),
         Target.ANY,
-        SHARES[kind],
-        (0.0, 0.0),
+        Workload.put_get(SHARES[kind]),
         1024,
         NAMESPACES,
         keys,

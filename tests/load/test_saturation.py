@@ -18,8 +18,11 @@ from confman_tui.load.saturation import (
     over_limit,
 )
 from confman_tui.settings.scenarios import Target
+from confman_tui.settings.workload import Workload
 
-PLAN = RunPlan("read-10u", 10, 15.0, Target.ANY, 0.0, (0.0, 0.0), 1024, ("bench-a",), (("bench-a", "k"),), "secret")
+PLAN = RunPlan(
+    "read-10u", 10, 15.0, Target.ANY, Workload.put_get(0.0), 1024, ("bench-a",), (("bench-a", "k"),), "secret"
+)
 IDLE = SecondSample(0.0, 1.0, 10, 100, 0, {}, 1000, 2000, 3000, 4000, 3, 0.01, {}, engine_cpu=0.2, hub_lag_s=0.001)
 BUSY = replace(IDLE, engine_cpu=0.97)
 LATE = replace(IDLE, hub_lag_s=0.045)

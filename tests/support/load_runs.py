@@ -13,6 +13,7 @@ from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.load.second import NodeCounts, SecondCounts
 from confman_tui.settings.scenarios import Reads, Target
+from confman_tui.settings.workload import Workload
 from tests.support.keys import ADMIN
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -33,6 +34,7 @@ def plan(
     rate: float | None = None,
     warmup_s: float = 0.0,
     reads: Reads = Reads.ALL,
+    workload: Workload | None = None,
 ) -> RunPlan:
     """A short run."""
     return RunPlan(
@@ -40,8 +42,7 @@ def plan(
         users,
         seconds,
         target,
-        write_share,
-        wait_s,
+        workload or Workload.put_get(write_share, wait_s),
         payload,
         NAMESPACES,
         KEYS,

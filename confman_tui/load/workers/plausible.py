@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection
+from math import inf
 
 from locust.stats import bucket_response_time
 
@@ -142,7 +143,8 @@ def check_plan(plan: RunPlan, share: WorkerShare) -> None:
         1 <= plan.users <= MAX_USERS
         and 0 <= length <= _LONGEST_RUN_S
         and 0 <= plan.warmup_s <= _LONGEST_RUN_S
-        and 0 <= plan.write_share <= 1
+        and bool(plan.workload.mix)
+        and all(0 < weight < inf for weight in plan.workload.mix.values())
         and 0 <= least_wait <= most_wait <= _LONGEST_RUN_S
         and 1 <= plan.payload_bytes <= MAX_PAYLOAD
         and (plan.rate is None or 0 <= plan.rate <= MAX_RATE)
