@@ -21,6 +21,8 @@ class WriteOutcome(IntEnum):
     """Timeout, reset, cut short, not confirmed in time, anything else: it may or may not have happened."""
     NOT_SENT = 3
     """This machine lacked something, such as a free port: it did not happen, and says nothing of the cluster."""
+    CONFLICT = 4
+    """A compare-and-swap found another value: the cluster served it, and it had no effect."""
 
 
 class WriteObserver(Protocol):

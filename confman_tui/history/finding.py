@@ -1,0 +1,80 @@
+"""`Finding`: the result of one check as plain data, which front ends render without knowing the check."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+from confman_tui.core.errors import EXIT_LOST, EXIT_OK, EXIT_UNJUDGED, ExitReason
+
+
+class Status(StrEnum):
+    """How a check ended, from best to worst."""
+
+    PASSED = "passed"
+    WARNING = "warning"
+    INCONCLUSIVE = "inconclusive"
+    FAILED = "failed"
+
+
+@dataclass(frozen=True, slots=True)
+class Bar:
+    """An operation, a fault or a period on the time axis of the evidence."""
+
+    lane: str
+    """Who did it: a client, or a node's base URL."""
+    start: float
+    end: float
+    """Seconds since the epoch; equal to ``start`` for an instant."""
+    label: str
+    """What it was, such as ``read 3``."""
+    violation: bool = False
+    """Whether it is the violation itself, as opposed to its context."""
+
+
+@dataclass(frozen=True, slots=True)
+class Evidence:
+    """Why a check did not pass: a few sentences and at most some twenty bars."""
+
+    notes: tuple[str, ...] = ()
+    bars: tuple[Bar, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """The result of one check."""
+
+    check: str
+    """The check's name, such as ``durability``."""
+    status: Status
+    summary: str
+    """One line, without the name and the status."""
+    exit_code: int = EXIT_OK
+    """Left at 0, it is 5 for a failed check and 11 for an inconclusive one, so neither can pass by accident."""
+    brief: str = ""
+    """The problem in a few words, for the headline. A warning without it is listed, but leaves the verdict alone."""
+    metrics: dict[str, int | float | str | None] = field(default_factory=dict)
+    """Results for JSON, by name. Integers are counts from 0 to 10^15."""
+    evidence: Evidence = Evidence()
+
+    def __post_init__(self) -> None:
+        implied = {Status.FAILED: EXIT_LOST, Status.INCONCLUSIVE: EXIT_UNJUDGED}
+        object.__setattr__(self, "exit_code", self.exit_code or implied.get(self.status, EXIT_OK))
+
+    @property
+    def reason(self) -> ExitReason | None:
+        """What it contributes to the verdict."""
+        if self.status is Status.PASSED or not (self.exit_code or self.brief):
+            return None
+        return ExitReason(self.exit_code, self.summary, self.brief or f"{self.check} {self.status}")
+
+
+def worst_of_each(findings: Iterable[Finding]) -> tuple[Finding, ...]:
+    """One finding per check out of those of several runs: the worst, and the latest among equals."""
+    rank = list(Status).index
+    worst: dict[str, Finding] = {}
+    for finding in findings:
+        if rank(finding.status) >= rank(worst.get(finding.check, finding).status):
+            worst[finding.check] = finding
+    return tuple(worst.values())

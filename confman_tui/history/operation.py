@@ -1,0 +1,83 @@
+"""`Operation`: the one record of a finished request, from the client that sent it to the checks and the saved run."""
+
+from __future__ import annotations
+
+from enum import IntEnum
+from typing import Annotated, Protocol
+
+from msgspec import Meta, Struct
+
+from confman_tui.history.write_outcome import WriteOutcome
+
+NO_VALUE = 0
+"""`Operation.value` of a delete, and of a read that found no key."""
+
+
+class Kind(IntEnum):
+    """What an operation does. Saved histories store the numbers, so a number never changes its meaning."""
+
+    GET = 0
+    PUT = 1
+    """Writes a new key."""
+    OVERWRITE = 2
+    DELETE = 3
+    LIST = 4
+    CAS = 5
+    PROBE = 6
+    """A probe write outside a run. It shows whether writes succeed, and is not logged."""
+    REGISTER_READ = 7
+    REGISTER_WRITE = 8
+    WATCH_PUT = 9
+    WATCH_OPEN = 10
+    WATCH_EVENT = 11
+    LEASE_GRANT = 12
+    LEASE_RENEW = 13
+    LEASE_CHECK = 14
+
+    @property
+    def label(self) -> str:
+        """The name in files and tables, such as ``put``."""
+        return self.name.lower()
+
+
+READ_BACK = frozenset((Kind.PUT, Kind.OVERWRITE, Kind.DELETE))
+"""The kinds whose keys the durability check reads back after a run."""
+WRITES = READ_BACK | {Kind.CAS, Kind.PROBE}
+"""The kinds by which write downtime is measured. Each is announced by `OperationSink.started`."""
+
+
+class Operation(Struct, frozen=True, array_like=True, gc=False):
+    """A finished request. Times are seconds since the epoch, on the program's clock."""
+
+    kind: Kind
+    namespace: str
+    key: str
+    value: Annotated[int, Meta(ge=0)]
+    """64 bits: the number that was written or read, or the `value_digest` of a payload."""
+    start: float
+    end: float
+    node: str
+    """Base URL of the node that responded, or that was tried last."""
+    outcome: WriteOutcome
+    """Ok (``ACKNOWLEDGED``), failed without effect (``REFUSED``, ``CONFLICT``) or indeterminate (``UNKNOWN``)."""
+    due: float | None = None
+    """When it was due in an open loop. Not logged."""
+    client: Annotated[int, Meta(ge=0, lt=1 << 32)] = 0
+    """Number of the user, reader or watcher."""
+    revision: Annotated[int, Meta(ge=-(1 << 63), le=(1 << 63) - 1)] = 0
+    """A second number that depends on the kind: a revision, the value that a CAS expects, a TTL."""
+
+    @property
+    def ok(self) -> bool:
+        """Whether it succeeded."""
+        return self.outcome is WriteOutcome.ACKNOWLEDGED
+
+
+class OperationSink(Protocol):
+    """Takes operations from any thread. A call must not take more than a microsecond or two."""
+
+    def started(self, at: float) -> None:
+        """One of `WRITES` is being sent."""
+
+    def ended(self, operation: Operation, /) -> None:
+        """An operation has ended. Bulk reads are only counted, and don't come here."""
