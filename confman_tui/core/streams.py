@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import codecs
 import contextlib
+import errno
 import io
 import os
+import stat
 import sys
 from collections.abc import Mapping
+from typing import Any, TextIO, cast
 
 from confman_tui.core import signs
 from confman_tui.core.errors import UsageError
@@ -37,6 +40,27 @@ def open_missing_streams() -> None:
     if sys.stderr is None:
         sys.stderr = open(2, "w", encoding="utf-8", closefd=False)  # noqa: SIM115
     write_what_can_not_be_encoded()
+    if sys.stderr is sys.__stderr__:
+        sys.stderr = _BestEffort(cast(TextIO, sys.stderr))
+
+
+class _BestEffort:
+    """Standard error that drops what can't be written, so that a closed terminal never changes the exit code."""
+
+    def __init__(self, stream: TextIO) -> None:
+        self._stream = stream
+
+    def write(self, text: str) -> int:
+        with contextlib.suppress(OSError):
+            self._stream.write(text)
+        return len(text)
+
+    def flush(self) -> None:
+        with contextlib.suppress(OSError):
+            self._stream.flush()
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._stream, name)
 
 
 def write_what_can_not_be_encoded() -> None:
@@ -95,7 +119,7 @@ def check_can_show(environ: Mapping[str, str]) -> None:
 
 
 def write_result(text: str) -> None:
-    """Print a result on stdout. A reader that has left (``| head -1``) is not an error.
+    """Print a result on stdout. A reader that has left (``| head -1``, a closed terminal) is not an error.
 
     Raises:
         UsageError: it can't be written, for instance because the disk is full.
@@ -105,8 +129,10 @@ def write_result(text: str) -> None:
     except BrokenPipeError:
         _forget_stdout()
     except OSError as error:
+        hung_up = error.errno == errno.EIO and stat.S_ISCHR(os.fstat(1).st_mode)
         _forget_stdout()
-        raise UsageError(f"standard output can't be written: {error.strerror}") from None
+        if not hung_up:
+            raise UsageError(f"standard output can't be written: {error.strerror}") from None
 
 
 def try_print(text: str) -> None:

@@ -119,8 +119,8 @@ def _origin(
         if isinstance(flag, bool):
             flag = "true" if flag else "false"
         return Origin(Rank.FLAG, "flag", flag if isinstance(flag, str) else ",".join(flag))
-    if setting.env is not None and environ.get(setting.env):
-        return Origin(Rank.ENVIRONMENT, setting.env, environ[setting.env])
+    if setting.env is not None and (text := environ.get(setting.env, "").rstrip("\r\n")):
+        return Origin(Rank.ENVIRONMENT, setting.env, text)
     if setting.name in file.texts:
         return Origin(Rank.FILE, str(config_file), file.texts[setting.name])
     return Origin(Rank.DEFAULT, "default", setting.default)

@@ -15,7 +15,11 @@ _WITHIN_S = 2.0
 
 def drop_misleading(environ: MutableMapping[str, str]) -> None:
     """Remove variables that would give wrong colours: an empty ``NO_COLOR``, which means nothing (no-color.org), and a
-    ``COLORTERM`` of the terminal around GNU screen, which takes 24-bit colours for others."""
+    ``COLORTERM`` of the terminal around GNU screen, which takes 24-bit colours for others. Also ``COLUMNS`` and
+    ``LINES``, which go stale when the window is resized, unless the terminal reports no size."""
+    if not os.isatty(1) or all(os.get_terminal_size(1)):
+        environ.pop("COLUMNS", None)
+        environ.pop("LINES", None)
     if not environ.get("NO_COLOR"):
         environ.pop("NO_COLOR", None)
     term = environ.get("TERM", "")

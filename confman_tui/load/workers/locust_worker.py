@@ -119,6 +119,9 @@ class LocustWorker(WorkerRunner):
                 )
             if self._asked_to_wait and now() - self._asked_to_wait > MASTER_SILENT_S:
                 raise NoMasterError("the master has ended")
+            client: Any = self.client
+            client.try_next_address(self.options.host)
+            self.master_host = client.host  # where `reset_connection` goes
             try:
                 self.send_message(Kind.HELLO, hello)
                 self.send_message("client_ready", _locust_version)  # type: ignore[arg-type]

@@ -50,6 +50,7 @@ MOST_HELD_OF_STRANGERS = 8 << 20
 _WAITING = 32
 """Most messages in the queue; further ones stay in their connections."""
 _KEEPALIVE_IDLE_S = 30
+_CONNECT_MS = 3000
 _OUT_OF_FILES_S = 0.1
 _FAILED = zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL | zmq.EVENT_HANDSHAKE_FAILED_AUTH
 _MONITOR = "inproc://handshakes"
@@ -255,7 +256,7 @@ class WorkerSocket(BaseSocket):
         super().__init__(zmq.DEALER, BaseSocket.ipv4_only(self, host, port))  # type: ignore[no-untyped-call]
         zmq_socket: Any = self.socket
         zmq_socket.setsockopt(zmq.HANDSHAKE_IVL, int(HANDSHAKE_S * 1000))
-        zmq_socket.monitor(_MONITOR, _FAILED)
+        zmq_socket.monitor(_MONITOR, _FAILED | zmq.EVENT_CONNECTED | zmq.EVENT_CONNECT_RETRIED)
         self._handshakes: Any = zmq_socket.context.socket(zmq.PAIR)
         # libzmq's own thread waits for room in this queue
         self._handshakes.setsockopt(zmq.RCVHWM, 0)
@@ -271,7 +272,28 @@ class WorkerSocket(BaseSocket):
         # the master accepts only a limited number at once; further messages wait here
         zmq_socket.setsockopt(zmq.SNDHWM, 0)
         zmq_socket.setsockopt(zmq.IPV6, 1)  # beside IPv4
+        zmq_socket.setsockopt(zmq.CONNECT_TIMEOUT, _CONNECT_MS)
+        self.host, self._port, self._unreachable = host, port, False
         zmq_socket.connect(f"tcp://{host_port(host, port)}")
+
+    def try_next_address(self, name: str) -> None:
+        """If connecting fails, go on to the next address of this host name. libzmq only ever tries one, IPv6 first."""
+        if not self._unreachable:
+            return
+        try:
+            found = socket.getaddrinfo(name, self._port, type=socket.SOCK_STREAM)
+        except OSError:
+            return
+        hosts = sorted({str(info[-1][0]) for info in found})
+        if len(hosts) == 1 and self.host == name:
+            return
+        zmq_socket: Any = self.socket
+        zmq_socket.setsockopt(zmq.LINGER, 0)  # or it would keep trying to deliver to the old address
+        with contextlib.suppress(zmq.ZMQError):
+            zmq_socket.disconnect(f"tcp://{host_port(self.host, self._port)}")
+        self.host = hosts[(hosts.index(self.host) + 1) % len(hosts)] if self.host in hosts else hosts[0]
+        self._unreachable = False
+        zmq_socket.connect(f"tcp://{host_port(self.host, self._port)}")
 
     def send(self, msg: Message) -> None:
         """Send a message; never waits.
@@ -309,7 +331,9 @@ class WorkerSocket(BaseSocket):
         with contextlib.suppress(zmq.ZMQError):
             while True:
                 event = self._handshakes.recv_multipart()
-                if len(event[0]) == 6 and struct.unpack("=Hi", event[0])[0] & _FAILED:
+                kind = struct.unpack("=Hi", event[0])[0] if len(event[0]) == 6 else 0
+                self._unreachable = kind == zmq.EVENT_CONNECT_RETRIED
+                if kind & _FAILED:
                     self._on_refused()
 
     def close(self, linger: int | None = None) -> None:

@@ -117,6 +117,8 @@ class EventLines:
         """Events of unknown kinds found so far."""
         self.cut = False
         """Whether the file holds more than this class reads."""
+        self.truncated = False
+        """Whether its end is missing; known once it was read."""
         self._packed = self._read_whole()
         first = next(self._plain_lines(), b"")
         try:
@@ -158,6 +160,8 @@ class EventLines:
         if self.unknown:
             what = "an event" if self.unknown == 1 else f"{self.unknown} events"
             parts.append(f"{what} of a kind that this version does not know")
+        if self.truncated:
+            parts.append("it is truncated, so later events are missing")
         if self.cut:
             parts.append("it holds more than is read of it")
         return f"{self.path.name}: {'; '.join(parts)}" if parts else ""
@@ -235,7 +239,7 @@ class EventLines:
                 while 0 <= place < len(data) and not _Member(data, place).begins_well:
                     place = data.find(_MAGIC, place + 1)
             else:
-                place = member.end
+                place, self.truncated = member.end, member.truncated
 
 
 class _Member:
@@ -245,7 +249,7 @@ class _Member:
         self._data, self._start = data, start
         self.end = len(data)
         """The position after it, once it is read."""
-        self.damaged = False
+        self.damaged = self.truncated = False
 
     @property
     def begins_well(self) -> bool:
@@ -266,7 +270,8 @@ class _Member:
                     tail = self._data[place : place + _PIECE]
                     place += len(tail)
                     if not tail:
-                        return  # the program was killed here
+                        self.truncated = True
+                        return
                 yield unpack.decompress(tail, _PIECE * 16)
                 tail = unpack.unconsumed_tail
         except zlib.error:

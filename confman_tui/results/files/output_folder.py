@@ -102,7 +102,7 @@ def _is_open_end(path: Path) -> bool:
         return False
 
 
-def _keep_rights(old: Path, new: Path) -> None:
+def keep_rights(old: Path, new: Path) -> None:
     """Those who could read a file can read its successor, and nobody else; as far as this user may arrange that."""
     with contextlib.suppress(OSError):
         found = old.stat()
@@ -133,7 +133,7 @@ def replacing(path: Path) -> Iterator[TextIO]:
                 yield stream
             return
         with partial.open("w", encoding="utf-8", newline="") as stream:
-            _keep_rights(target, partial)
+            keep_rights(target, partial)
             yield stream
             stream.flush()
             os.fsync(stream.fileno())

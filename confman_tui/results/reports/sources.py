@@ -47,8 +47,10 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     drill = read(run.drill, None)
     series = read(run.series, None)
     timeline = read(lambda: _timeline(run, result), Timeline())
+    if result is not None and (missing := _missing_from(timeline, result)):
+        problems.append(missing)
     is_watch, figures = manifest.kind == "watch", manifest.figures
-    account = read(lambda: _account(run), Account()) if timeline.rows or is_watch else Account()
+    account = read(lambda: _account(run, problems), Account()) if timeline.rows or is_watch else Account()
     if result is not None and account.roles.nodes and "outages" not in (run.document("summary.json") or {}):
         began = result.outcome.started - result.warmup_s
         result = replace(result, outages=account.outages(began, result.outcome.ended))
@@ -87,11 +89,26 @@ def _timeline(run: StoredRun, result: ScenarioResult | None) -> Timeline:
     return read_timeline(path, None if result is None else result.outcome.ended)
 
 
-def _account(run: StoredRun) -> Account:
-    """What happened in the run, by its recorded events."""
+def _missing_from(timeline: Timeline, result: ScenarioResult) -> str:
+    """A warning if the timeline has lost rows. Fewer rows than seconds prove nothing alone: one row covers a stall."""
+    rows, outcome = [row for row in timeline.rows if not row.warmup], result.outcome
+    requests = sum(row.ok + row.failures for row in rows)
+    if requests >= outcome.requests or len(rows) + timeline.skipped >= outcome.ended - outcome.started:
+        return ""
+    return (
+        f"The timeline file is incomplete: the graphs show {requests:,} of {outcome.requests:,} requests, "
+        "and the rest is missing."
+    )
+
+
+def _account(run: StoredRun, problems: list[str]) -> Account:
+    """What happened in the run, by its recorded events. Adds to ``problems`` if some are missing."""
     account = Account()
-    for _, event in EventLines(run.path("events.ndjson.gz"), LineDecoder(get_args(ClusterEvent))):
+    lines = EventLines(run.path("events.ndjson.gz"), LineDecoder(get_args(ClusterEvent)))
+    for _, event in lines:
         account.take(event)
+    if run.manifest.complete and (lines.truncated or lines.damaged or lines.cut):
+        problems.append(f"{lines.path.name} is truncated or damaged: faults and elections may be missing.")
     return account
 
 

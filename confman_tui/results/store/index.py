@@ -133,6 +133,8 @@ def _remove(path: Path, problems: list[str]) -> None:
 
 def _connected(path: Path) -> sqlite3.Connection | None:
     """None if the index belongs to a newer version, which is left alone."""
+    with contextlib.suppress(OSError):
+        path.touch(exist_ok=False)  # SQLite would create it without write access for the group, whatever the umask
     database = sqlite3.connect(path, timeout=_WAIT_S, isolation_level=None)
     try:
         database.execute("PRAGMA journal_mode = WAL")

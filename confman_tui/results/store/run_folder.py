@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 
-from confman_tui.results.files.output_folder import ResultsError, os_error_text, partial_of, sync_file
+from confman_tui.results.files.output_folder import ResultsError, keep_rights, os_error_text, partial_of, sync_file
 from confman_tui.results.store.manifest import Manifest, read_manifest, write_manifest
 
 RUNS = "runs"
@@ -116,6 +116,7 @@ def _place(file: Path, target: Path) -> None:
     try:
         shutil.copyfile(file, copy)
         sync_file(copy)
+        keep_rights(target, copy)
         copy.replace(target)
     finally:
         copy.unlink(missing_ok=True)

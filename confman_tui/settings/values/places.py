@@ -2,22 +2,38 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable
 from pathlib import Path
 
 from confman_tui.settings.values.numbers import integer, several
 from confman_tui.settings.values.times import seconds
-from confman_tui.settings.values.typed import shown, tidy
+from confman_tui.settings.values.typed import named, shown, tidy
 from confman_tui.settings.values.words import text
+
+_INVISIBLE = r"\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff"
+_STRAY = re.compile(rf"[\x00-\x1f\x7f-\x9f{_INVISIBLE}]")
+_STRAY_ENDS = re.compile(rf"\A[\s{_INVISIBLE}]+|[\s{_INVISIBLE}]+\Z")
 
 
 def folder(value: str) -> Path:
-    """A folder's path; ``~`` is the home folder. Whether it is writable is checked when it is used."""
-    if not value.strip() or "\0" in value:
-        raise ValueError(f"{shown(value)} must be the path of a folder")
+    """A folder's path; ``~`` is the home folder. Whether it is writable is checked when it is used.
+
+    Whitespace, invisible characters and quotes around it are dropped, unless something has exactly that name.
+    """
     try:
-        return Path(value).expanduser()
+        if value and os.path.lexists(exact := Path(value).expanduser()):
+            return exact
+        name = _STRAY_ENDS.sub("", value)
+        if quoted := re.fullmatch(r"""(["'])(.*)\1""", name):
+            name = quoted[2]
+        if not name or "\0" in name:
+            raise ValueError(f"{shown(value)} must be the path of a folder")
+        path = Path(name).expanduser()
+        if stray := _STRAY.search(path.name if os.path.lexists(path.parent) else name):
+            raise ValueError(f"{shown(value)} must be the path of a folder without {named(stray[0])}")
+        return path
     except RuntimeError as error:
         raise ValueError(f"{shown(value)} names a home folder that is not known") from error
 

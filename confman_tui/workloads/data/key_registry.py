@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
-import tempfile
+import secrets
+import shutil
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
@@ -21,17 +23,17 @@ def write_registry(path: Path, keys: Iterable[Key]) -> None:
     replaced in one step; OSError if it can't be written."""
     text = json.dumps([{"namespace": namespace, "key": key} for namespace, key in keys], indent=0)
     path.parent.mkdir(parents=True, exist_ok=True)
-    handle, draft = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.parent)
+    draft = path.with_name(f".{path.name}.{secrets.token_hex(4)}")
     try:
-        with os.fdopen(handle, "w", encoding="utf-8") as file:
+        with draft.open("x", encoding="utf-8") as file:
+            with contextlib.suppress(OSError):  # a new file gets its mode from the umask
+                shutil.copymode(path, draft)
             file.write(text + "\n")
             file.flush()
             os.fsync(file.fileno())
-        # mkstemp makes the file readable only by its owner, but the suite may run as another user.
-        Path(draft).chmod(0o644)
-        Path(draft).replace(path)
+        draft.replace(path)
     except BaseException:
-        Path(draft).unlink(missing_ok=True)
+        draft.unlink(missing_ok=True)
         raise
 
 
