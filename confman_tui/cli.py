@@ -74,7 +74,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         import traceback  # slow to import and rarely needed
 
         traceback.print_exc()
-        print("confman-tui: a defect of this program; please report the text above", file=sys.stderr)
+        print("confman-tui: internal error; please report the text above", file=sys.stderr)
         return errors.EXIT_CRASH
 
 
@@ -131,7 +131,7 @@ def _run(resolved: Resolved) -> int:
         }
         return front_ends.get(settings.command, headless.run_headless)(settings, make_demo)
     if not all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
-        raise errors.UsageError("the screen needs a terminal, and this is not one: use --headless")
+        raise errors.UsageError("the TUI needs a terminal, and this is not one: use --headless")
     check_can_show(os.environ)
     if settings.command == REPLAY:
         from confman_tui.tui.replay.run import run_replay

@@ -163,7 +163,7 @@ class Printer:
         speed = f"{sample.ok / max(sample.end - sample.start, 1e-9):.0f} req/s"
         speed += f", p99 {sample.p99_us / 1000:.1f} ms" if sample.p99_us is not None else ""
         speed += f", {sample.failures} failed" if sample.failures else ""
-        speed += f", {sample.not_started} due and not begun" if sample.not_started else ""
+        speed += f", {sample.not_started} queued" if sample.not_started else ""
         since = sample.end - running.at
         if sample.warmup:
             warm = min(since, warmup_s)
@@ -196,13 +196,13 @@ def _signals(session: Session, printer: Printer) -> Iterator[asyncio.Event]:
     def stop(name: str) -> None:
         asked.set()
         session.interrupt()
-        printer.say(f"{name}: stopping, saving and cleaning up (again: leave at once)")
+        printer.say(f"{name}: stopping, saving and cleaning up (repeat to quit immediately)")
 
     def leave(name: str) -> None:
         # printed in the handler itself, since the loop may be busy
         left = session.leave_behind()
         with contextlib.suppress(RuntimeError):  # it may have interrupted the writing of a line
-            printer.say(f"{name} again: leaving at once" + (f"; {left}" if left else ""))
+            printer.say(f"{name} again: quitting immediately" + (f"; {left}" if left else ""))
         session.abandon()
         os._exit(errors.EXIT_INTERRUPTED)
 

@@ -68,7 +68,7 @@ def drill(screen: TerminalProgram, target: Path) -> None:
     screen.press("\r")
     rounds = screen.home / "results" / "small-drill.json"
     wait_for(rounds.exists, screen.said, deadline_s=180.0)
-    screen.wait_shows("rounds judged")
+    screen.wait_shows("rounds checked")
     time.sleep(1.0)
     screen.press(ESCAPE)  # closes the dialog with the rounds, which opens by itself
     time.sleep(1.0)  # else the next key and this one would be read as one

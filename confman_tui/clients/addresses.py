@@ -60,17 +60,17 @@ def parse_node(text: str) -> str:
         raise UsageError(f"the address {shown} has no http:// or https:// in front: {_EXAMPLE}")
     # urlsplit silently drops tabs and line breaks, which would change the address.
     if any(char.isspace() or not char.isprintable() for char in rest) or "\\" in rest:
-        raise UsageError(f"the address {shown} holds a character that an address cannot hold: {_EXAMPLE}")
+        raise UsageError(f"the address {shown} contains an invalid character: {_EXAMPLE}")
     authority, slash, path = rest.partition("/")
     if "@" in authority:
         # The part before the @ may be a password, so this sentence doesn't repeat the address.
-        raise UsageError(f"an address of a node must not hold a user or a password: {_EXAMPLE}")
+        raise UsageError(f"an endpoint must not contain a user or a password: {_EXAMPLE}")
     if "?" in rest or "#" in rest:
         raise UsageError(f"the address {shown} must not have a query or a fragment: {_EXAMPLE}")
     if slash and path:
         raise UsageError(f"the address {shown} must not have a path: {_EXAMPLE}")
     if not authority.startswith("[") and authority.count(":") > 1:
-        raise UsageError(f"the address {shown} holds an IPv6 host without brackets: write it as http://[::1]:6100")
+        raise UsageError(f"the address {shown} has an IPv6 host without brackets: write it as http://[::1]:6100")
     try:
         parts = urlsplit(f"{scheme}://{authority}")
         raw_host = parts.hostname or ""
@@ -126,9 +126,9 @@ def parse_nodes(text: str) -> tuple[str, ...]:
     if not any(parts):
         raise UsageError("the list of nodes is empty: name 1 to 9 addresses, separated by commas")
     if not all(parts):
-        raise UsageError("the list of nodes holds an empty address: name 1 to 9 addresses, separated by commas")
+        raise UsageError("the list of nodes has an empty address: name 1 to 9 addresses, separated by commas")
     if len(parts) > MAX_NODES:
-        raise UsageError(f"the list of nodes holds {len(parts)} addresses: 1 to {MAX_NODES} are allowed")
+        raise UsageError(f"the list of nodes has {len(parts)} addresses: 1 to {MAX_NODES} are allowed")
     nodes: list[str] = []
     for part in parts:
         node = parse_node(part)

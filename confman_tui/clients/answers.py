@@ -70,7 +70,7 @@ def not_confman(answer: Answer, system: System) -> NotConfmanError:
 
 def redirected_again(node: str, location: str) -> RedirectedAgainError:
     """The error for a second redirect."""
-    return RedirectedAgainError(f"redirected again: {node} redirects to {cleaned(location)}, which leads on")
+    return RedirectedAgainError(f"redirected again: {node} redirects to {cleaned(location)}, which redirects too")
 
 
 def redirected_away(node: str, status: int, location: str) -> RedirectedAwayError:
@@ -79,7 +79,7 @@ def redirected_away(node: str, status: int, location: str) -> RedirectedAwayErro
     if status not in FOLLOWED:
         why = "only 307 and 308 are followed"
     elif shown == NO_LOCATION:
-        why = "there is nowhere to go"
+        why = "it names no target"
     else:
-        why = "it is none of the nodes that this program was given"
+        why = "that is not one of the given endpoints"
     return RedirectedAwayError(f"redirected away: {node} answers {status} to {shown}, and {why}")

@@ -166,7 +166,7 @@ class ConfmanClient:
             if not self.system.facts.has_namespaces:
                 raise
             said = str(error).partition(": ")[0]
-            text = f"{said}: this key may not create or delete namespaces, which takes an admin's"
+            text = f"{said}: this key may not create or delete namespaces, which requires an admin key"
             raise KeyReadOnlyError(text) from None
 
     # Entries
@@ -291,7 +291,7 @@ class ConfmanClient:
         """
         status = await self.status(node)
         if not (status.leads and status.ready):
-            raise NoLeaderError(f"{self._short.get(node, node)} does not lead")
+            raise NoLeaderError(f"{self._short.get(node, node)} is not the leader")
 
     # One write whose outcome is what matters
 
@@ -385,7 +385,7 @@ class ConfmanClient:
         async with aclosing(self._each(node, listing, bounds.KEPT_LIST_BYTES)) as items:
             async for item in items:
                 if len(made) >= bounds.KEPT_ITEMS:
-                    raise OversizedError(f"{node} lists more than {bounds.KEPT_ITEMS:,} items, the most that is taken")
+                    raise OversizedError(f"{node} lists more than {bounds.KEPT_ITEMS:,} items, which is the limit")
                 made.append(item)
                 if len(made) == first:
                     break

@@ -168,7 +168,7 @@ class Exchange:
             opened = Opened(node, response, redirected)
             try:
                 if compression := compression_of(response.headers):
-                    raise NotConfmanError(f"{node} answers compressed ({compression}), which was not asked for")
+                    raise NotConfmanError(f"{node} sent an unrequested compressed response ({compression})")
                 if response.status_code not in FOLLOWED and response.status_code not in OTHERS:
                     if not may_log_in or response.status_code == 200:
                         return opened
@@ -272,4 +272,4 @@ class Exchange:
 
 def oversized(node: str, limit: int) -> OversizedError:
     """The error for an answer that is larger than ``limit`` bytes."""
-    return OversizedError(f"{node} answers with more than {size_words(limit)}, the most that is taken for this")
+    return OversizedError(f"{node} answers with more than {size_words(limit)}, which is the limit")

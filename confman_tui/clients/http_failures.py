@@ -26,7 +26,7 @@ def plain(text: str, limit: int = _MAX_TEXT) -> str:
 def classify(error: BaseException) -> tuple[PollKind, str]:
     """How a request failed, as a kind and in words, without any URL or key."""
     if isinstance(error, httpx.TimeoutException | TimeoutError):
-        return PollKind.TIMEOUT, "no answer in time"
+        return PollKind.TIMEOUT, "timed out"
     lack = lacking(error)
     if lack is not None:
         return PollKind.NOT_SENT, f"this machine: {lack}"
@@ -46,10 +46,10 @@ def classify(error: BaseException) -> tuple[PollKind, str]:
     if isinstance(error, httpx.RemoteProtocolError):
         text = str(error)
         if "disconnected" in text or "closed connection" in text:
-            return PollKind.RESET, "connection closed before the whole answer"
+            return PollKind.RESET, "connection closed before the response was complete"
         return PollKind.NOT_CONFMAN, f"does not speak HTTP: {plain(text)}"
     if isinstance(error, httpx.DecodingError):
-        return PollKind.NOT_CONFMAN, "gives an answer that can't be decoded"
+        return PollKind.NOT_CONFMAN, "sent a response that can't be decoded"
     errno = next((one for one in found if isinstance(one, OSError) and one.strerror), None)
     if errno is not None:
         return PollKind.ERROR, plain(str(errno.strerror).lower())

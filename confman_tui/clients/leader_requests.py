@@ -95,7 +95,7 @@ class LeaderRequests:
                     return result
             waited = loop.time() - self._progress_at
             if waited > self._patience_s:
-                raise ClusterError(f"the cluster took nothing for {waited:.0f} s: {why}")
+                raise ClusterError(f"the cluster accepted no request for {waited:.0f} s: {why}")
             await self._pause(pause)
             pause = min(2 * pause, _LONGEST_PAUSE_S)
 

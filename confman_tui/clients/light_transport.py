@@ -47,20 +47,20 @@ class _Connection(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         if self._answer is None or self._answer.done():
-            self._fail(httpx.RemoteProtocolError("an answer that was not asked for"))
+            self._fail(httpx.RemoteProtocolError("an unsolicited response"))
             return
         self._received += len(data)
         try:
             self._parser.feed_data(data)
         except httptools.HttpParserUpgrade:
-            self._fail(httpx.RemoteProtocolError("an answer that changes the protocol"))
+            self._fail(httpx.RemoteProtocolError("a response that switches protocols"))
         except httptools.HttpParserError as error:
             self._fail(httpx.RemoteProtocolError(str(error)))
         else:
             if len(self._body) > MOST_BYTES:
                 self._end(reusable=False)
             elif self._received - len(self._body) > FRAME_BYTES:
-                self._fail(httpx.RemoteProtocolError("headers or chunks without end"))
+                self._fail(httpx.RemoteProtocolError("endless headers or chunks"))
 
     def eof_received(self) -> None:
         names = {name.lower() for name, _ in self._headers}
@@ -73,9 +73,9 @@ class _Connection(asyncio.Protocol):
             error: httpx.HTTPError = httpx.ReadError(str(exc))
             error.__cause__ = exc
         elif self._received:
-            error = httpx.RemoteProtocolError("the server closed connection before the whole answer")
+            error = httpx.RemoteProtocolError("the server closed connection before the response was complete")
         else:
-            error = httpx.RemoteProtocolError("the server disconnected without an answer")
+            error = httpx.RemoteProtocolError("the server disconnected without a response")
         self._fail(error)
 
     # -- httptools' protocol

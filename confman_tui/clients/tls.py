@@ -108,11 +108,11 @@ def _present(context: ssl.SSLContext, cert: str, key: str | None) -> None:
     """Have the nodes shown this program's own certificate. Raises UsageError."""
     for flag, file in (("--cert", cert), ("--key", key)):
         if file is not None and not Path(file).is_file():
-            raise UsageError(f"{flag}: {file!r} is no file")
+            raise UsageError(f"{flag}: {file!r} is not a file")
 
     def no_password() -> str:
         # OpenSSL would ask for it on the terminal
-        raise UsageError(f"{'--key' if key else '--cert'}: {key or cert!r} is encrypted; it must be a key without one")
+        raise UsageError(f"{'--key' if key else '--cert'}: {key or cert!r} is encrypted; use an unencrypted key")
 
     try:
         context.load_cert_chain(cert, key, no_password)
@@ -168,15 +168,15 @@ def tls_failure(error: ssl.SSLError) -> str:
     if not isinstance(error, ssl.SSLCertVerificationError):
         reason = (error.reason or "").replace("_", " ").lower()
         if wants_certificate(error):
-            return "it takes only programs with a certificate of a CA that it trusts (--cert FILE --key FILE)"
-        return f"does not speak TLS as this program does ({reason})" if reason else "does not speak TLS"
+            return "it requires a client certificate from a CA that it trusts (--cert FILE --key FILE)"
+        return f"failed the TLS handshake ({reason})" if reason else "does not speak TLS"
     code = error.verify_code
     if code in _UNKNOWN_CA:
-        return "its certificate is of a CA that is not trusted here (--ca-file FILE names one)"
+        return "its certificate is signed by a CA that is not trusted here (--ca-file FILE names one)"
     if code in _OTHER_HOST:
         return "its certificate is for another host"
     if code == _EXPIRED:
         return "its certificate has expired"
     if code == _NOT_YET_VALID:
         return "its certificate is not valid yet"
-    return f"its certificate does not fit: {error.verify_message}"
+    return f"its certificate is invalid: {error.verify_message}"

@@ -149,7 +149,7 @@ def judge(known: Evidence) -> Judgement:
     silences = {node: _worst_silence(known, node) for node in {poll.node for poll in known.answers.polls}}
     own = silences.get(known.old_leader)
     if own is None:
-        return _unknown("the old leader was not asked before it")
+        return _unknown("the old leader was not polled before the election")
     if own.refused:
         return Judgement(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
     if own.gone and not _others_answered(known, own):
@@ -162,7 +162,7 @@ def judge(known: Evidence) -> Judgement:
         words = f"{away} of {known.nodes} nodes did not answer: the old leader had no majority"
         return Judgement(ElectionCause.NODE_GONE, words)
     if own.seconds >= GONE_S:
-        return _unknown(f"nobody knows whether the old leader answered: it was not asked for {own.seconds:.1f} s")
+        return _unknown(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
     doubt = _doubt(known)
     answers = _answer_words(known, own)
     if doubt:
@@ -176,7 +176,7 @@ def _doubt(known: Evidence) -> str:
     """What other than a late message may have caused the replacement of a live leader, in words; empty if nothing is
     known."""
     if known.stood - known.lost > LONG_LOST_S:
-        return f"had led no more for {known.stood - known.lost:.1f} s"
+        return f"had stepped down for {known.stood - known.lost:.1f} s"
     if known.joined is None:
         return "did not follow its successor: it was cut off from the others"
     if known.joined - known.led > CUT_OFF_S:
@@ -251,7 +251,7 @@ def _silence_words(known: Evidence, silence: _Silence) -> str:
     """``did not answer for 2.1 s``; for a silence that continued, its length when another node stood for election."""
     if silence.until <= known.stood:
         return f"did not answer for {silence.seconds:.1f} s"
-    return f"had not answered for {known.stood - silence.since:.1f} s when another stood for election"
+    return f"had not answered for {known.stood - silence.since:.1f} s when another node campaigned"
 
 
 def _answer_words(known: Evidence, own: _Silence) -> str:

@@ -70,7 +70,7 @@ def parse_answer(
     if leader is not None and said.member is None:
         leader = normalise(leader)
         if leader is None:
-            detail = f"leader {plain(json.dumps(said.leader), 60)} is no address of a node"
+            detail = f"leader {plain(json.dumps(said.leader), 60)} is not a node address"
             return Poll(node, sent, answered, PollKind.WRONG, detail=detail)
     role = "leader" if said.leads else "follower"
     return Poll(
@@ -99,7 +99,7 @@ def _refuse(status: int, headers: httpx.Headers, body: bytes) -> None:
     if len(body) > HEALTH_BYTES:
         raise _AnswerRefusedError(f"answers with more than {size_words(HEALTH_BYTES)}")
     if compression := compression_of(headers):
-        raise _AnswerRefusedError(f"answers compressed ({compression}), which was not asked for")
+        raise _AnswerRefusedError(f"sent an unrequested compressed response ({compression})")
     if status in FOLLOWED or status in OTHERS:
         raise _AnswerRefusedError(f"redirects to {cleaned(headers.get('location', ''))}, which is not followed")
 

@@ -99,12 +99,12 @@ STATE_WORDS: dict[NodeState, str] = {
     NodeState.FOLLOWER_OF_DEAD: "follows a dead leader",
     NodeState.STALE_LEADER: "stale leader",
     NodeState.NOT_READY: "not ready",
-    NodeState.REFUSED: "refused",
-    NodeState.SILENT: "not answering",
+    NodeState.REFUSED: "down",
+    NodeState.SILENT: "unresponsive",
     NodeState.NOT_CONFMAN: "not recognised",
     NodeState.WRONG: "wrong answer",
 }
-"""The name of each state on the screen, in logs and in files."""
+"""The name of each state in the TUI, logs and reports."""
 
 
 @dataclass(frozen=True, slots=True)

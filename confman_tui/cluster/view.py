@@ -156,7 +156,7 @@ class ViewMachine:
                 return f"term {known.proven} has begun"
             if known.deserted(node):
                 return "no majority follows it"
-            return f"says that it leads term {node.term}" if node.jumped else f"leads term {node.term} now"
+            return f"claims to lead term {node.term}" if node.jumped else f"leads term {node.term} now"
         if not node.ready or node.names is None:
             return "knows no leader"
         return "stepped down, still names itself" if node.names == node.url else f"follows {self._name(node.names)}"

@@ -102,4 +102,4 @@ def reason_of(error: BaseException) -> ExitReason:
     lack = lacking(error)
     if lack is not None and lack in _LIMITS:
         return ExitReason(EXIT_USAGE, f"this machine can't run it ({lack}): raise {_LIMITS[lack]}")
-    return ExitReason(EXIT_CRASH, f"a defect of this program: {type(error).__name__}: {error}")
+    return ExitReason(EXIT_CRASH, f"internal error: {type(error).__name__}: {error}")

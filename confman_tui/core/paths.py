@@ -90,7 +90,7 @@ def needed_folder(folder: Path) -> Path:
             with contextlib.suppress(OSError):
                 return other()
         raise UsageError(
-            f"the folder {folder} can't be made: {(error.strerror or str(error)).lower()}; XDG_STATE_HOME, "
+            f"the folder {folder} can't be created: {(error.strerror or str(error)).lower()}; XDG_STATE_HOME, "
             "XDG_RUNTIME_DIR and HOME say where it is"
         ) from error
 

@@ -181,7 +181,7 @@ def _upgrade(path: Path, nodes: Sequence[Path]) -> None:
     except DamagedError as error:
         raise UsageError(
             f"--demo-data {path} was made by an earlier version, and can't be upgraded: {error}. Nothing was changed; "
-            f"to go on with what the other nodes hold, remove the folder {error.path.parent}."
+            f"to continue with what the other nodes hold, remove the folder {error.path.parent}."
         ) from None
     except OSError as error:
         raise UsageError(

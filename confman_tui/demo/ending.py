@@ -54,10 +54,10 @@ def word_for(code: int) -> str:
 
 def way_on(folder: Path, code: int) -> str:
     """What the user can do."""
-    back = "(r on the screen, or the next start)"
+    back = "(r in the TUI, or the next start)"
     if code == EXIT_DAMAGED:
         return (
-            f"to go on without what it stored, remove the folder {folder} while the other nodes run, and bring the "
+            f"to continue without what it stored, remove the folder {folder} while the other nodes run, and bring the "
             f"node back {back}: it catches up from them"
         )
     if code == EXIT_DISK:

@@ -53,7 +53,7 @@ def run_foreground(cluster: Processes, say: Callable[[str], None]) -> int:
         finally:
             ended = True
             if started:
-                say("Ending the demo cluster.")
+                say("Stopping the demo cluster.")
             cluster.stop()
 
 
@@ -61,18 +61,18 @@ def _introduce(cluster: Processes, say: Callable[[str], None]) -> None:
     if not cluster.wait_ready(READY_S):
         missing = [url for url in cluster.urls if not cluster.alive(url)]
         if missing:
-            raise ClusterError(f"The demo cluster does not get ready: {', '.join(missing)} has ended.")
-        say(f"No leader yet after {READY_S:g} s; the nodes go on trying.")
-    say("The demo cluster runs:")
+            raise ClusterError(f"The demo cluster failed to start: {', '.join(missing)} has ended.")
+        say(f"No leader yet after {READY_S:g} s; the nodes keep trying.")
+    say("The demo cluster is running:")
     pids = cluster.pids
     for url in cluster.urls:
         say(f"  {url}  (process {pids[url]})" if url in pids else f"  {url}  (has ended)")
     say(f"  data and log files: {cluster.data_folder}")
     if cluster.system is CONFMAN:
         say(
-            "  a write counts when it is "
-            + ("on the disk (--demo-fsync)" if cluster.fsync else "with the kernel (no --demo-fsync)")
+            "  acknowledged writes are "
+            + ("fsynced (--demo-fsync)" if cluster.fsync else "not fsynced (no --demo-fsync)")
         )
-        say("API keys, in the header X-Api-Key: confman_dev_abc123 may do all, confman_dev_reader may read.")
+        say("API keys, in the header X-Api-Key: confman_dev_abc123 has full access, confman_dev_reader may read.")
     say(f"In another terminal: confman-tui --host {cluster.urls[0]} --nodes {','.join(cluster.urls)}")
     say(f"Ctrl-C or kill {os.getpid()} ends it.")

@@ -115,7 +115,7 @@ def _journal(path: Path) -> list[RaftEntry]:
         if begin + size > len(data) or not any(data[at:]):
             break  # cut short by a kill or a loss of power: it was never acknowledged
         if zlib.crc32(data[at + 8 : begin + size]) != crc:
-            raise DamagedError(path, f"entry {index} is not as it was written", at)
+            raise DamagedError(path, f"entry {index} is corrupt", at)
         try:
             entries.append(_entry(data[begin : begin + size], index, term))
         except _BROKEN as error:

@@ -142,7 +142,7 @@ def _mark(data: bytes, path: Path) -> int:
     (word,) = struct.unpack_from("=Q", data, len(MAGIC))
     mark: int = word >> 16
     if mark_of(mark) != word:
-        raise DamagedError(path, "the mark of its end is not as it was written", len(MAGIC))
+        raise DamagedError(path, "the mark of its end is corrupt", len(MAGIC))
     return mark
 
 
@@ -150,7 +150,7 @@ def _record_at(data: bytes, at: int) -> tuple[RaftEntry, int]:
     if len(data) - at < _RECORD_HEAD:
         raise _BadRecordError("a record's head is cut short", short=True)
     if not _is_head(data, at):
-        raise _BadRecordError("a record's head is not as it was written", short=False)
+        raise _BadRecordError("a record's head is corrupt", short=False)
     _, size, index, term, crc = _HEAD.unpack_from(data, at)
     begin = at + _RECORD_HEAD
     end = begin + size
@@ -158,7 +158,7 @@ def _record_at(data: bytes, at: int) -> tuple[RaftEntry, int]:
         raise _BadRecordError(f"entry {index} is cut short", short=True)
     command = data[begin:end]
     if zlib.crc32(command) != crc:
-        raise _BadRecordError(f"entry {index} is not as it was written", short=False)
+        raise _BadRecordError(f"entry {index} is corrupt", short=False)
     return (command, index, term), end
 
 

@@ -229,7 +229,7 @@ class Processes:
                 if code is not None and not (node.killed or node.end_reported):
                     node.end_reported = True
                     why, way = why_ended(node.folder, code), way_on(node.folder, code)
-                    sentence = f"{node.url} has ended by itself: {why}; {way}"
+                    sentence = f"{node.url} exited unexpectedly: {why}; {way}"
                     found.append(EndedNode(node.url, word_for(code), sentence))
             return tuple(found)
         finally:
@@ -297,7 +297,7 @@ class Processes:
             assert folder is not None  # the nodes are known while it is there
             if found.pid is not None:
                 raise FaultRefusedError(
-                    f"{node} runs already (process {found.pid}); only an ended node can be restarted."
+                    f"{node} is already running (process {found.pid}); only an ended node can be restarted."
                 )
             if found.process is not None:
                 found.process.end(0.0)

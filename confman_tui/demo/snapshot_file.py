@@ -107,7 +107,7 @@ class Reader:
                     )
                 yield from rows
             if self._left:
-                raise DamagedError(self._path, f"{self._left} bytes stand behind its end", self._at)
+                raise DamagedError(self._path, f"{self._left} extra bytes follow its end", self._at)
 
     def _next(self, decode: Any) -> Any:
         begin = self._at
@@ -115,11 +115,11 @@ class Reader:
         payload = self._take(size)
         self._crc = zlib.crc32(payload, zlib.crc32(size.to_bytes(4, "little"), self._crc))
         if self._crc != crc:
-            raise DamagedError(self._path, "what stands there is not as it was written", begin)
+            raise DamagedError(self._path, "the data there is corrupt", begin)
         try:
             return decode(payload)
         except (msgspec.DecodeError, RecursionError, UnicodeDecodeError) as error:
-            raise DamagedError(self._path, f"what stands there is no part of a snapshot ({error})", begin) from None
+            raise DamagedError(self._path, f"the data there is not part of a snapshot ({error})", begin) from None
 
     def _take(self, size: int) -> bytes:
         if size > self._left:

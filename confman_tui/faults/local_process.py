@@ -146,7 +146,9 @@ def find_listener(node: str) -> Listener:
         pids |= _relatives_listening(pid, port)
     if len(pids) > 1:
         several = ", ".join(str(pid) for pid in sorted(pid for pid in pids if pid is not None))
-        raise FaultRefusedError(f"several processes listen on port {port} (pid {several}): which is the node is unsure")
+        raise FaultRefusedError(
+            f"several processes listen on port {port} (pid {several}): can't tell which is the node"
+        )
     (pid,) = pids
     assert pid is not None
     return _checked(pid, port)
@@ -183,7 +185,7 @@ def _checked(pid: int, port: int) -> Listener:
         raise FaultRefusedError(f"the process that listened on port {port} has just ended") from error
     except psutil.AccessDenied as error:
         raise FaultRefusedError(
-            f"the process that listens on port {port} (pid {pid}) can't be looked at: it belongs to another user"
+            f"the process that listens on port {port} (pid {pid}) can't be inspected: it belongs to another user"
         ) from error
 
 

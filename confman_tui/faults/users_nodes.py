@@ -92,7 +92,7 @@ class UsersNodes(WithoutLinks):
         with self._lock:
             found = self._target(node)
             if not found.send(signal.SIGKILL):
-                raise FaultRefusedError(f"pid {found.pid} has ended by itself before it could be killed")
+                raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be killed")
             self._shown.pop(node, None)
             if node in self._paused:
                 self._forget(node)
@@ -114,7 +114,7 @@ class UsersNodes(WithoutLinks):
             self._paused[node] = found
             if not found.send(signal.SIGSTOP):
                 self._forget(node)
-                raise FaultRefusedError(f"pid {found.pid} has ended by itself before it could be paused")
+                raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be paused")
             self._shown.pop(node, None)
             return None
 

@@ -232,7 +232,7 @@ class Engine:
         if self._closing:
             future.set_exception(EngineClosedError("the load engine has ended"))
         elif self._run is not None or self._worker_wait:
-            future.set_exception(EngineBusyError("a run is going on already"))
+            future.set_exception(EngineBusyError("a run is already in progress"))
         else:
             return True
         return False

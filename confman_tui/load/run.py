@@ -251,7 +251,7 @@ class Run:
             if self._settle is not None:
                 self._settle()
             if self._context.oldest_s(at) > self._late_s:
-                self._context.report_trouble(at, "a request is without an answer")
+                self._context.report_trouble(at, "a request is stalled")
 
     def _spawn(self, function: Callable[..., None], *arguments: Any) -> Any:
         greenlet = gevent.spawn(function, *arguments)

@@ -193,7 +193,7 @@ class _Stretch:
             return "", ""
         machine, others = self._mean("machine"), self._mean("others")
         if others > max(self._mean("nodes"), MUCH_WAITING) and machine > HALF_IDLE:
-            return f"other programs used {others:.1f} cores", "a machine without other work"
+            return f"other programs used {others:.1f} cores", "an idle machine"
         if self._waited and machine <= HALF_IDLE:
             return "cores were free, but not for this program", "a higher CPU limit, if its container has one"
         return "", ""
@@ -209,12 +209,12 @@ class _Stretch:
             some = "1 request" if count == 1 else f"{count:,} requests"
             return f"{self._lack}: {some} could not open a connection"
         if what is Limit.LAG:
-            return f"the load's loop was up to {self.worst_lag_s * 1000:.0f} ms late"
+            return f"event-loop lag up to {self.worst_lag_s * 1000:.0f} ms"
         if what is Limit.WORKER:
             busy = sorted(self.busy_workers)
             who = busy[0] if len(busy) == 1 else f"{len(busy)} of {self.workers} workers"
             return _used(f"{who} used up to", *self.worst_worker)
-        who = "the load's thread" if what is Limit.THREAD else "the master's thread"
+        who = "the load thread" if what is Limit.THREAD else "the master thread"
         return _used(f"{who} used", self.sums["cpu"] / self.sums[what], self.sums["wait"] / self.seconds)
 
 
@@ -251,9 +251,9 @@ def _advice(what: Limit, plan: RunPlan, workers: int, cores: int, full: bool, sc
         pass
     elif screen and not workers and cores >= 2 and (what is Limit.LAG or not full):
         # one interpreter for both: while the screen is drawn no request moves, however many cores are free
-        first = "--workers 1 (a process apart from the screen)"
+        first = "--workers 1 (a process separate from the TUI)"
     elif full or cores < 2:
-        first = "the generator on a machine of its own"
+        first = "a dedicated machine for the generator"
     elif not workers:
         first = "--workers 1 or more"
     elif what is Limit.WORKER:

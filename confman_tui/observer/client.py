@@ -140,7 +140,7 @@ class Observer:
             if self._ended.is_set() and not self._last_words and self._process is not None:
                 why = self._process.how_it_ended()
             await self.stop()
-            raise ClusterError(f"the process that polls the nodes did not begin: {why}")
+            raise ClusterError(f"the polling process did not begin: {why}")
         self._began = True
 
     def _spawn(self) -> None:
@@ -154,7 +154,7 @@ class Observer:
         try:
             process = start(MODULE, inherit=(write_times,), command=self._command)
         except OSError as error:
-            raise ClusterError(f"the process that polls the nodes can't be started: {error.strerror}") from None
+            raise ClusterError(f"the polling process can't be started: {error.strerror}") from None
         assert process.stdin is not None
         assert process.stdout is not None
         ended = self._ended = asyncio.Event()
@@ -176,7 +176,7 @@ class Observer:
         self._registers_stopped.set()
         if process is self._process and self._began and not self._closed:
             why = self._last_words or process.how_it_ended()
-            self._on_trouble(f"the process that polls the nodes ended ({why}) and is started again")
+            self._on_trouble(f"the polling process ended ({why}) and is being restarted")
             self._restarting = asyncio.get_running_loop().create_task(self._restart(), name="observer restarts")
 
     async def _restart(self) -> None:

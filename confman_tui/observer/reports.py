@@ -99,9 +99,7 @@ class ReportedWrites:
         """A probe write is being sent."""
         self._started = at
         self._outbox.put(ProbeWriteStarted(at))
-        self._flying[at] = asyncio.get_running_loop().call_later(
-            self.late_s, self._on_sign, "a probe write is without an answer"
-        )
+        self._flying[at] = asyncio.get_running_loop().call_later(self.late_s, self._on_sign, "a probe write is stalled")
 
     def ended(
         self,

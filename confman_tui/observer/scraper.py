@@ -73,7 +73,7 @@ class _NodeScraper:
             self.has_metrics, self._before = False, None
             return NodeScrape(self.node, self._clock(), str(error))
         except TimeoutError:
-            return NodeScrape(self.node, self._clock(), "no answer in time")
+            return NodeScrape(self.node, self._clock(), "timed out")
         except Exception as error:
             # The error becomes the scrape's result: a defect here must not end the watch.
             return NodeScrape(self.node, self._clock(), classify(error)[1])
@@ -92,7 +92,7 @@ class _NodeScraper:
         if response.status_code != 200:
             raise _NoMetricsError(f"answers {response.status_code} at {self._metrics.path}")
         if compression := compression_of(response.headers):
-            raise _NoMetricsError(f"answers compressed ({compression}), which was not asked for")
+            raise _NoMetricsError(f"sent an unrequested compressed response ({compression})")
         body = b"".join(response.iter_raw())
         if len(body) > METRICS_BYTES:
             raise _NoMetricsError(f"answers with more than {size_words(METRICS_BYTES)} at {self._metrics.path}")

@@ -135,7 +135,7 @@ class Account:
             near = [one for one in self.faults_between(start - _NEAR_S, start + _NEAR_S) if one.kind in HURTING]
             fault = near[-1] if near else None
             if window.stood_still_s > (end - start) / 2:
-                cause = "not the cluster's doing: this program stood still"
+                cause = "not caused by the cluster: this program was stalled"
         return Outage(start, end - start, window.uncertainty_s, fault, cause, lasting=window.end is None)
 
     def interruptions(self, start: float, end: float, now: float) -> list[tuple[float, float, float]]:
@@ -215,7 +215,7 @@ def _happened(result: ScenarioResult, name: Name) -> Iterator[Happening]:
         missed = f" was not possible: {one.not_done}" if one.not_done else ""
         yield Happening(fault.at, Kind.FAULT, fault_words(fault, name) + missed)
         if (ran := one.command) is not None:
-            for after_s, words in ((ran.returned_s, ran.problem or "returned"), (ran.seen_s, "was seen to work")):
+            for after_s, words in ((ran.returned_s, ran.problem or "returned"), (ran.seen_s, "took effect")):
                 if after_s is not None:
                     yield Happening(fault.at - one.offset_s + after_s, Kind.OTHER, f"the command {words}: {ran.line}")
     for changed in result.rate_changes:
@@ -270,12 +270,14 @@ def election_words(election: Election, name: Name = short_node) -> str:
 def stuck_words(election: Election, name: Name = short_node) -> str:
     """``42 writes were stuck for 7.0 s on 127.0.0.1:22379``, for an election that left some hanging."""
     some = "1 write was" if election.stuck_writes == 1 else f"{election.stuck_writes:,} writes were"
-    return f"{some} stuck for {election.stuck_s:.1f} s on {' and '.join(map(name, (election.stuck_on or '').split()))}"
+    return (
+        f"{some} stalled for {election.stuck_s:.1f} s on {' and '.join(map(name, (election.stuck_on or '').split()))}"
+    )
 
 
 def outage_words(outage: Outage, name: Name = short_node) -> str:
     """``no write for 1.62 ± 0.02 s; kill 127.0.0.1:6100 (you)``."""
-    words = f"no write for {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
+    words = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
     words += ", until the end of the run" if outage.lasting else ""
     return "; ".join(filter(None, (words, outage_cause(outage, name))))
 
@@ -287,7 +289,7 @@ def outage_cause(outage: Outage, name: Name = short_node) -> str:
 
 def return_words(back: NodeReturn, name: Name = short_node) -> str:
     """``127.0.0.1:6100 back: answers after 0.02 s, …, caught up after 0.11 s; writes at 62 % for 1.4 s``."""
-    cost = cost_words(back) if back.over else "the run ended before its cost was known"
+    cost = cost_words(back) if back.over else "the run ended before it had recovered"
     return f"{name(back.node)} back: {'; '.join(filter(None, (steps_words(back), cost)))}"
 
 

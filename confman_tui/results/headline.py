@@ -12,7 +12,7 @@ from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.statistics.repeats import added_verdicts, typical
 from confman_tui.results.tables.model import Tone
 from confman_tui.results.tables.series_table import verdict_of as shape_of
-from confman_tui.results.verdict import State, Verdict, verdict_of
+from confman_tui.results.verdict import State, Verdict, label_of, verdict_of
 from confman_tui.settings.fault_kinds import DONE
 
 TONES: dict[State, Tone] = {
@@ -32,8 +32,9 @@ def headline(ended: ScenarioResult | DrillEnded | Series, name: str = "") -> str
 
 
 def opening(verdict: Verdict) -> str:
-    """``passed``, ``failed (threshold broken)``."""
-    return f"{verdict.state} ({verdict.why})" if verdict.why else str(verdict.state)
+    """``passed``, ``failed (threshold failed)``."""
+    state = label_of(verdict.state.value)
+    return f"{state} ({label_of(verdict.why)})" if verdict.why else state
 
 
 def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
@@ -51,10 +52,10 @@ def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
             yield from _kept(ended.verification)
         case DrillEnded():
             judged = [one for one in ended.rounds if one.judged]
-            yield f"{len(judged)} of {len(ended.rounds)} rounds judged"
+            yield f"{len(judged)} of {len(ended.rounds)} rounds checked"
             gaps = [one.election.without_writes_s or 0.0 for one in judged if one.election is not None]
             if gaps:
-                yield f"{seconds(median(gaps))} without writes in the median, {seconds(max(gaps))} at most"
+                yield f"write downtime median {seconds(median(gaps))}, max {seconds(max(gaps))}"
             yield from _kept(ended.verification)
         case Series():
             yield from shape_of(ended)
@@ -68,7 +69,7 @@ def _unrest(result: ScenarioResult) -> Iterator[str]:
         yield f"{len(held)} election{'s' * (len(held) != 1)}{f' ({causes})' if causes else ''}"
     gaps = [one.seconds for one in result.outages]
     if gaps:
-        yield f"{seconds(max(gaps))} without writes{' at most' * (len(gaps) > 1)}"
+        yield f"{seconds(max(gaps))} write downtime{' at most' * (len(gaps) > 1)}"
 
 
 def _cause(election: Election) -> str:
@@ -86,4 +87,4 @@ def _kept(verification: Verification | None) -> Iterator[str]:
         yield f"{v.lost:,} of {v.acknowledged:,} acknowledged writes lost"
         yield from (f"{count:,} {word}" for count, word in ((v.diverged, "diverged"), (v.phantom, "phantom")) if count)
     else:
-        yield f"{v.acknowledged:,} acknowledged writes not judged"
+        yield f"{v.acknowledged:,} acknowledged writes not verified"

@@ -22,7 +22,7 @@ def late_words(run: str, keys: Sequence[BrokenKey]) -> str:
     count = len(keys)
     some = "1 refused write is" if count == 1 else f"{count:,} refused writes are"
     more = f" and {count - 1:,} more" if count > 1 else ""
-    return f"{run}: {some} there after all, late: {keys[0].key}{more}"
+    return f"{run}: {some} present, applied late: {keys[0].key}{more}"
 
 
 def late_reason(run: str, keys: Sequence[BrokenKey]) -> ExitReason:

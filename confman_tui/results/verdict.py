@@ -60,6 +60,22 @@ WORDS = {
     EXIT_INTERRUPTED: "interrupted",
 }
 """A reason in a few words, where it has none of its own."""
+_LABELS = {
+    "marked": "passed with warnings",
+    "not judged": "inconclusive",
+    "unavailable too long": "write downtime over the limit",
+    "figures invalid": "results invalid",
+    "threshold broken": "threshold failed",
+    "threshold unknown": "threshold without data",
+    "reads unexplained": "not linearizable",
+    "writes not judged": "writes not verified",
+    "broken off": "aborted",
+}
+
+
+def label_of(value: str) -> str:
+    """A state or short reason as users read it. Files keep the value itself, which scripts compare."""
+    return _LABELS.get(value, value)
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,8 +105,8 @@ class Verdict:
         return word_of(self.reasons[0]) if self.reasons else ""
 
     def __str__(self) -> str:
-        """``passed``, ``failed: threshold broken``."""
-        return f"{self.state}: {self.why}" if self.why else str(self.state)
+        """``passed``, ``failed: threshold failed``."""
+        return ": ".join(label_of(one) for one in (self.state.value, self.why) if one)
 
 
 CUT_OFF = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it ran", "broken off"),))
@@ -127,7 +143,7 @@ def _of_run(result: ScenarioResult) -> Iterator[ExitReason]:
     if result.strict_reads and reads is not None and reads.unexplained:
         yield ExitReason(EXIT_UNEXPLAINED_READ, read_check_words(reads))
     if outcome.invalid:
-        yield ExitReason(EXIT_WORKERS, f"the figures are invalid: {outcome.invalid}")
+        yield ExitReason(EXIT_WORKERS, f"the results are invalid: {outcome.invalid}")
     if any(run.requests == run.failures for run in runs_of(result)):
         yield ExitReason(EXIT_NO_SUCCESS, "no request succeeded")
     for threshold in result.thresholds:
@@ -149,7 +165,7 @@ def of_writes(verification: Verification) -> Iterator[ExitReason]:
         yield ExitReason(EXIT_LOST, words, word)
     if verification.missed:
         why = verification.note or "nothing was read back"
-        yield ExitReason(EXIT_UNJUDGED, f"acknowledged writes could not be judged: {why}")
+        yield ExitReason(EXIT_UNJUDGED, f"acknowledged writes could not be checked: {why}")
 
 
 def broken_words(verification: Verification) -> str:

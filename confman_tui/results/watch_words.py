@@ -33,4 +33,4 @@ def watch_headline(watched: Watched, now: float) -> str:
 def pace_words(poll_s: float, alert_s: float, probe_s: float | None) -> str:
     """``polls every 250 ms (alert 50 ms), probe as needed``."""
     probe = "as needed" if probe_s is None else f"every {probe_s * 1000:g} ms" if probe_s else "off"
-    return f"polls every {poll_s * 1000:g} ms (alert {alert_s * 1000:g} ms), probe {probe}"
+    return f"polls every {poll_s * 1000:g} ms ({alert_s * 1000:g} ms during incidents), probe {probe}"

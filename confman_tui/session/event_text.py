@@ -108,8 +108,8 @@ def line_of(event: Event, name: Name, known: Collection[float], now: float) -> E
         case FaultCaused(fault):
             return EventLine(fault.at, "⚑", fault_words(fault, name), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:
-            text = f"writes again after {formatting.short_seconds(window.seconds or 0.0)} without"
-            text += f" ({window.intended:,} were due meanwhile)" if window.intended else ""
+            text = f"writes resumed after {formatting.short_seconds(window.seconds or 0.0)} of downtime"
+            text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
             return EventLine(window.end, "↻", text, Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured(election, freed=True):
             return EventLine(now, "…", stuck_words(election, name), Topic.CLUSTER, Level.WARNING)
@@ -145,7 +145,7 @@ def line_of(event: Event, name: Name, known: Collection[float], now: float) -> E
 
 
 def _reads(scenario: str, verdict: ReadsVerdict, now: float) -> EventLine:
-    text = f"reads beside {scenario}: {read_check_words(verdict)}"
+    text = f"reads during {scenario}: {read_check_words(verdict)}"
     if verdict.unexplained:
         return EventLine(now, "◐", text, Topic.PROBLEMS, Level.WARNING)
     return EventLine(now, "✓" if verdict.judged else "▲", text, Topic.RUNS)
@@ -190,15 +190,15 @@ def deferred_words(event: RunDeferred | DeferredRunDropped) -> str:
     what = event.names[0] if one else f"{len(event.names)} scenarios"
     if isinstance(event, DeferredRunDropped):
         return f"{what} will not start: {event.why}"
-    when = f"after {event.after}" if event.after else "when the data is there"
+    when = f"after {event.after}" if event.after else "after seeding"
     return f"{what} {'starts' if one else 'start'} {when}"
 
 
 def refused_words(event: SweepRefused) -> str:
     """``no sweep: the cluster holds 5,812 entries, 100 of them seeded, and 5,000 were the most asked for``."""
     return (
-        f"no sweep: the cluster holds {formatting.count(event.held)} entries, {formatting.count(event.seeded)} of them "
-        f"seeded, and {formatting.count(event.largest)} were the most asked for"
+        f"no sweep: the cluster holds {formatting.count(event.held)} keys, {formatting.count(event.seeded)} of them "
+        f"seeded, and {formatting.count(event.largest)} is the largest size requested"
     )
 
 
@@ -219,7 +219,7 @@ def _fact(fact: Fact, name: Name) -> EventLine:
         FactKind.SPLIT_CLAIM: ("⚠", f"two nodes claim to lead{term}{detail}", bad),
         FactKind.LEADER_ELSEWHERE: ("⚠", f"leader {fact.detail} is not among --nodes, so nothing is sent to it", bad),
         FactKind.NODE_DOWN: ("✕", f"{node} down{detail}", bad),
-        FactKind.NOT_ANSWERING: ("…", f"{node} not answering{detail}", bad),
+        FactKind.NOT_ANSWERING: ("…", f"{node} unresponsive{detail}", bad),
         FactKind.NODE_WRONG: ("⚠", f"{node} is not recognised{detail}", bad),
         FactKind.NODE_BACK: ("○", f"{node} back{term}{detail}", news),
     }[fact.kind]
@@ -239,9 +239,9 @@ def _return(returned: NodeReturn, name: Name) -> EventLine | None:
     node, at = name(returned.node), returned.at + (returned.total_s or 0.0)
     if returned.over:
         cost = cost_words(returned)
-        return EventLine(at, "↘", f"return of {node}: {cost}", Topic.CLUSTER, Level.WARNING) if cost else None
+        return EventLine(at, "↘", f"recovery of {node}: {cost}", Topic.CLUSTER, Level.WARNING) if cost else None
     level = Level.INFO if returned.follows_s is not None else Level.WARNING
-    return EventLine(at, "←", f"return of {node}: {steps_words(returned)}", Topic.CLUSTER, level)
+    return EventLine(at, "←", f"recovery of {node}: {steps_words(returned)}", Topic.CLUSTER, level)
 
 
 def _recovery(election: Election) -> EventLine | None:
@@ -256,7 +256,7 @@ def _started(event: ScenarioStarted) -> str:
     if event.rate is not None:
         people += f", {formatting.asked(event.rate)}"
     span = "until stopped" if event.duration_s is None else f"{event.duration_s:.0f} s"
-    parts = [people, span, f"{formatting.count(event.entries_before)} entries"]
+    parts = [people, span, f"{formatting.count(event.entries_before)} keys"]
     parts += [words] if (words := reads_words(event.reads)) else []
     parts += [event.step] if event.step else []
     parts += [f"run {event.run} of {event.runs}"] if event.runs > 1 else []
@@ -270,7 +270,7 @@ def _level(ended: ScenarioResult | DrillEnded | Series) -> Level:
 
 def _scenario_ended(result: ScenarioResult) -> EventLine:
     outcome, name = result.outcome, "the drill's load" if result.of_scenario == DRILL_NAME else result.name
-    notes = [f"{outcome.not_started:,} never began" * bool(outcome.not_started), result.note, timeout_note(result)]
+    notes = [f"{outcome.not_started:,} never sent" * bool(outcome.not_started), result.note, timeout_note(result)]
     notes += [comparison_line(result, short=True), count_words(result.thresholds)]
     text = " · ".join([headline(result, name), *(note for note in notes if note and note != "stopped early")])
     return EventLine(outcome.ended, "■", text, Topic.RUNS, _level(result))
@@ -279,7 +279,7 @@ def _scenario_ended(result: ScenarioResult) -> EventLine:
 def _verification(scenario: str, result: Verification, now: float) -> EventLine:
     if result.missed and not result.failed:
         why = result.note or "nothing was read back"
-        return EventLine(now, "▲", f"{scenario} NOT JUDGED: {why}", Topic.PROBLEMS, Level.WARNING)
+        return EventLine(now, "▲", f"{scenario} INCONCLUSIVE: {why}", Topic.PROBLEMS, Level.WARNING)
     if not (result.judged or result.failed):
         note = result.note or "no acknowledged write to check"
         level = Level.WARNING if result.without else Level.INFO
@@ -305,7 +305,9 @@ def _round(ended: DrillRound, name: Name, now: float) -> EventLine:
     elif ended.no_return:
         back = f"; {name(ended.fault.node) if ended.fault else 'the node'} {ended.no_return}"
     if not ended.judged:
-        return EventLine(now, "◆", f"{head} not judged: {ended.reason}{back}", Topic.RUNS, Level.WARNING)
+        return EventLine(now, "◆", f"{head} inconclusive: {ended.reason}{back}", Topic.RUNS, Level.WARNING)
     gap = ended.election.without_writes_s if ended.election else None
-    text = f"{head}: {formatting.short_seconds(gap)} without writes" if gap is not None else f"{head}: no gap in writes"
+    text = (
+        f"{head}: {formatting.short_seconds(gap)} write downtime" if gap is not None else f"{head}: no write downtime"
+    )
     return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if ended.no_return else Level.INFO)

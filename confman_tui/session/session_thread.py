@@ -149,7 +149,7 @@ class SessionThread:
 
     def put_back(self) -> None:
         """See `SessionCommands.put_back`."""
-        self._post(Activities.begin, Activity("putting the data back", changes.put_back, preparing=True))
+        self._post(Activities.begin, Activity("resetting the data", changes.put_back, preparing=True))
 
     def choose_tier(self, tier: str) -> None:
         """See `SessionCommands.choose_tier`."""

@@ -46,8 +46,8 @@ def open_bind(plan: WorkerPlan) -> str:
     if is_loopback(f"http://[{host}]:1" if ":" in host else f"http://{host}:1"):
         return ""
     return (
-        f"the workers' port is open to others at {host}: all is encrypted, and only who has the token joins, but it is "
-        "safest where only the workers' machines reach it"
+        f"the workers' port is open to others at {host}: traffic is encrypted and joining requires the token, but "
+        "restrict it to the workers' machines if you can"
     )
 
 

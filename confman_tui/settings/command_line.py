@@ -109,7 +109,7 @@ def parse(argv: Sequence[str]) -> Parsed:
         takers = BY_NAME[name].commands
         if command not in takers:
             owners = " and ".join(_called(owner) for owner in (BENCH, *SUBCOMMANDS) if owner in takers)
-            raise UsageError(f"--{name} does not go with {_called(command)}; it belongs to {owners}")
+            raise UsageError(f"--{name} can't be used with {_called(command)}; it belongs to {owners}")
     return Parsed(command, flags, words=tuple(words))
 
 
@@ -170,13 +170,13 @@ def _unknown_flag(option: str, argv: Sequence[str]) -> str:
     word = next((word for word in argv if word.startswith(option)), option).split("=")[0]
     known = BY_NAME.get(word.removeprefix("--"))
     if known is not None and known.env_only:
-        return f"{word} is no flag, since others on this machine can read flags; set {known.env}"
+        return f"{word} is not a flag, because other users can see command lines; set {known.env}"
     name = word.lstrip("-").lower()
     flags = [*(setting.flag for setting in SETTINGS if not setting.env_only), *_GENERAL]
     if name in SUBCOMMANDS and not any(flag.startswith(f"--{name}") for flag in flags):
         return f"unknown flag {word}; {name} is a command, so write it without dashes"
     close = f"--{_ELSEWHERE[name]}" if name in _ELSEWHERE else closest(word, flags)
-    hint = f"did you mean {close}?" if close else f"{PROGRAM} --help lists what there is"
+    hint = f"did you mean {close}?" if close else f"{PROGRAM} --help lists the flags"
     return f"unknown flag {word[:40]}; {hint}"
 
 

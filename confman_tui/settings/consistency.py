@@ -65,13 +65,13 @@ def _settle_read_only(draft: Draft) -> None:
     values = draft.values
     if not values["read_only"]:
         if draft.typed("namespace"):
-            raise UsageError("--namespace needs --read-only: this program writes to namespaces of its own alone")
+            raise UsageError("--namespace needs --read-only: this program writes only to its own namespaces")
         return
     if draft.command != BENCH:
         values["read_only"] = False  # set in the file or the environment, and meant for other runs
         return
     if not values["namespaces"]:
-        raise UsageError("--read-only needs --namespace NAME, whose entries are read")
+        raise UsageError("--read-only needs --namespace NAME, whose keys are read")
     _refuse(draft, _WRITING_FLAGS, "--read-only writes nothing, so leave {flag} out")
     reading = tuple(name for name in scenarios.names() if scenarios.by_name(name).write_share == 0)
     writing = [name for name in values["scenario_names"] if name not in reading]
@@ -119,7 +119,7 @@ def _settle_cluster(draft: Draft) -> None:
         rival = draft.rank(name)
         if rival is demo:
             raise UsageError(
-                f"{draft.source('demo')} starts a cluster of its own, so {draft.source(name)} can't be given with it; "
+                f"{draft.source('demo')} starts its own cluster, so {draft.source(name)} can't be given with it; "
                 "leave one of the two out"
             )
         if rival > demo:
@@ -174,14 +174,14 @@ def _settle_series(draft: Draft) -> None:
     if values["user_steps"] and values["payload_steps"]:
         raise UsageError(
             f"{draft.source('users')} and {draft.source('payload')} both name several values; a series changes one of "
-            "them, so give one alone"
+            "them, so give only one"
         )
     if values["user_steps"]:
         values["users"] = None
         if values["rate"] is not None:
             raise UsageError(
                 f"{draft.source('users')} names several values and {draft.source('rate')} a rate, which fixes the "
-                "throughput; give one alone"
+                "throughput; give only one"
             )
     if draft.typed("step") and draft.typed("duration"):
         raise UsageError("--step and --duration both give the length of a step; leave one of the two out")
@@ -216,17 +216,17 @@ def _check_bench(draft: Draft) -> None:
     if draft.typed("json") and not (headless or results_only):
         raise UsageError("--json needs --headless, --results-only or the command drill or sweep")
     if draft.typed("report") and not headless:
-        raise UsageError("--report needs --headless, drill or sweep; `confman-tui report ID` makes one of a kept run")
+        raise UsageError("--report needs --headless, drill or sweep; `confman-tui report ID` makes one of a saved run")
     if draft.typed("scenario") and not headless:
-        raise UsageError("--scenario needs --headless; on the screen a key starts a scenario")
+        raise UsageError("--scenario needs --headless; in the TUI a key starts a scenario")
     if headless or results_only:
-        _refuse(draft, _DRILL_FLAGS, "{flag} is for drills: the drill command, or the screen, where a key starts one")
+        _refuse(draft, _DRILL_FLAGS, "{flag} is for drills: the drill command, or the TUI, where a key starts one")
     if results_only:
-        _refuse(draft, _FLAGS_OF_A_RUN, "--results-only only shows what is there and runs nothing, so leave {flag} out")
+        _refuse(draft, _FLAGS_OF_A_RUN, "--results-only only shows saved results and runs nothing, so leave {flag} out")
     if headless and not (values["user_steps"] or values["payload_steps"]):
         _refuse(draft, ["step"], "{flag} is the length of a step: it needs --users or --payload with several values")
     if headless:
-        _refuse(draft, ["entries"], "{flag} needs the command sweep, or the screen")
+        _refuse(draft, ["entries"], "{flag} needs the command sweep, or the TUI")
 
 
 def _check_flags_that_need_another(draft: Draft) -> None:

@@ -125,6 +125,6 @@ class FaultMeans:
         if "name" in _PLACE.findall(self.commands[kind]):
             # The name is the node's own text, and a command may pass it on to a shell elsewhere, as ssh does.
             if not _NAME.fullmatch(target.name):
-                raise ValueError("calls itself something else than letters, digits, dots, hyphens and underscores")
+                raise ValueError("has a name with characters other than letters, digits, dots, hyphens and underscores")
             meant["name"] = target.name
         return tuple(_PLACE.sub(lambda place: meant[place[1]], word) for word in shlex.split(self.commands[kind]))

@@ -105,7 +105,7 @@ def parse(text: str) -> Schedule | RandomFaults:
     if not steps:
         raise ScheduleError(f"it has no steps; a step looks like {EXAMPLE}")
     if len(steps) > MOST_STEPS:
-        raise ScheduleError(f"it has {len(steps)} steps, and {MOST_STEPS} are the most")
+        raise ScheduleError(f"it has {len(steps)} steps, and {MOST_STEPS} is the limit")
     return tuple(sorted(steps, key=lambda step: step.at_s))
 
 
@@ -153,7 +153,7 @@ def _step(text: str) -> FaultStep:
         raise ScheduleError(f"{shown(text)} is not a step; a step looks like {EXAMPLE}")
     verb, target = match["verb"].lower(), match["target"].lower()
     if verb not in _VERBS:
-        raise ScheduleError(f"{shown(text)}: what can be done is {', '.join(_VERBS)}")
+        raise ScheduleError(f"{shown(text)}: the faults are {', '.join(_VERBS)}")
     targets = (ALL,) if verb == REVIVE else (LEADER, FOLLOWER, MAJORITY)
     if target not in targets and not re.fullmatch(rf"(?a){NODE}[1-9][0-9]{{0,2}}", target):
         raise ScheduleError(f"{shown(text)}: {verb} takes {', '.join(targets)} or {NODE}N, N from 1 on")
@@ -165,7 +165,7 @@ def _step(text: str) -> FaultStep:
         how = "lose 20% to leader @5s" if verb == FaultKind.LOSE else "slow follower by 200ms @5s"
         raise ScheduleError(f"{shown(text)}: {verb} needs an amount, such as {how}")
     if verb == REVIVE and match["length"]:
-        raise ScheduleError(f"{shown(text)}: revive undoes faults for good, so it takes no for")
+        raise ScheduleError(f"{shown(text)}: revive takes no duration (for)")
     try:
         amount = _delay(match["delay"]) if match["delay"] else _share(match["share"]) if match["share"] else None
         length = round(_length(match["length"]), 9) if match["length"] else None
@@ -213,7 +213,7 @@ def check(schedule: Schedule, means: FaultMeans, *, nodes: int, ends_s: float | 
         if step.kind is FaultKind.KILL and step.for_s is not None and (why := means.why_not(FaultKind.RESTART)):
             raise ScheduleError(f"'{step}': {why}, so leave for out")
         if ends_s is not None and (step.at_s >= ends_s or step.ends_s > ends_s):
-            raise ScheduleError(f"'{step}' is behind the end of the run, which lasts {_time(ends_s)} in all")
+            raise ScheduleError(f"'{step}' is after the end of the run, which lasts {_time(ends_s)} in all")
     _check_quorum(schedule, nodes)
 
 

@@ -23,13 +23,13 @@ from confman_tui.settings.setting import (
 )
 
 _OF_RUNS = {
-    "scenario": "only runs of that scenario, with its users (write-10u), or of drill, again for more",
+    "scenario": "only runs of that scenario, with its users (write-10u), or of drill (repeatable)",
     "label": "only runs of that label",
     "yes": "remove without asking",
 }
 """Descriptions of settings that have another meaning for the command ``runs``."""
 _OF_EXPORT = {
-    "format": "asciicast (the default): a recording of the screen, version 3, for asciinema's players",
+    "format": "asciicast (the default): a terminal recording in asciinema's format 3",
     "output": "file of the recording; -: stdout (default: replay.cast in the run's folder)",
 }
 """Likewise for ``export``."""
@@ -43,20 +43,20 @@ _MOST_USED = {
 }
 """The settings that ``--help`` shows for commands with many, in this order."""
 _BRIEFLY = {
-    "nodes": "addresses of your cluster's nodes",
+    "nodes": "your cluster's endpoints",
     "api-key": "its API key; safer in CONFMAN_BENCH_API_KEY",
     "tier": "data to seed: small, large, xlarge or large-1mb",
-    "scenario": "what runs, such as write-10u; all: the usual five",
-    "users": "how many; several, such as 1,10,50: a series",
+    "scenario": "such as write-10u; all: the default scenarios",
+    "users": "concurrent users; a list (1,10,50) runs a series",
     "duration": "length of a run, such as 30s or 2m",
     "payload": "size of a written value, such as 1KB",
     "rate": "requests per second, sent on schedule",
     "faults": "such as 'kill leader @10s for 8s'",
-    "threshold": "such as 'write.p(99)<50ms'; broken: exit with 9",
-    "output-dir": "folder of the results (default: results)",
+    "threshold": "such as 'write.p(99)<50ms'; exit 9 if it fails",
+    "output-dir": "results folder (default: results)",
     "json": "the summary as JSON on stdout",
-    "fault": "done to the leader: kill (default), pause, isolate …",
-    "entries": "numbers of entries, such as 100,1000,5000",
+    "fault": "leader fault: kill (default), pause, isolate …",
+    "entries": "key counts, such as 100,1000,5000",
 }
 """Descriptions for it, where the usual one is longer than a line."""
 _FLAG_WIDTH = 26
@@ -74,11 +74,13 @@ def help_text(command: str, *, everything: bool = False) -> str:
     if command == BENCH:
         formatter.write_usage(PROGRAM, "[flags] [COMMAND]", prefix="usage: ")
         formatter.write(
-            "\nBenchmark a cluster of Confman, etcd or Consul, and watch its elections under load.\n"
-            f"Without a command and without --headless it opens the screen.\n\nFirst try: {PROGRAM} --demo\n"
+            "\n"
+            "Benchmark a cluster of Confman, etcd or Consul, and watch its elections under load.\n"
+            "Without a command and without --headless it opens the TUI.\n\n"
+            f"First try: {PROGRAM} --demo\n"
         )
-        general.append(("--help-keys", "list the screen's keys and their names for the settings file, and exit"))
-        general.append(("--help-thresholds", "say what a threshold is and what it can be about, and exit"))
+        general.append(("--help-keys", "list the key bindings and their names for the settings file, and exit"))
+        general.append(("--help-thresholds", "show the syntax and metrics of thresholds, and exit"))
         general.append(("--version", "show program's version number and exit"))
     else:
         summary = SUBCOMMANDS[command]
@@ -135,13 +137,13 @@ def _environment() -> str:
     """Environment variables, settings file and exit codes, which are the same for all commands."""
     variables = [(setting.env, setting.flag) for setting in SETTINGS if setting.env and not setting.env_only]
     width = max(len(name) for name, _ in variables)
-    lines = ["", "environment variables (flags win over them, they win over the settings file):"]
+    lines = ["", "environment variables (precedence: flags, environment, settings file):"]
     lines += [f"  {name:<{width}}  as {flag}" for name, flag in variables]
     lines += [
-        f"  {'NO_COLOR':<{width}}  no colours on the screen",
+        f"  {'NO_COLOR':<{width}}  no colours in the TUI",
         "",
         "settings file: confman-tui/config.toml in $XDG_CONFIG_HOME (TOML: keys as the flags,",
-        "and a table [keys] for the screen's keys, which --help-keys lists); --print-config says",
+        "and a table [keys] for the key bindings, which --help-keys lists); --print-config says",
         "where it is looked for",
         "",
         "exit codes:",

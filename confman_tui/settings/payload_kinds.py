@@ -18,6 +18,6 @@ class PayloadKind(StrEnum):
 
 KIND_WORDS = {
     PayloadKind.RANDOM: "random values",
-    PayloadKind.JSON: "values of JSON",
+    PayloadKind.JSON: "JSON values",
     PayloadKind.SAME: "one value for all writes",
 }

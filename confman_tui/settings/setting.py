@@ -15,16 +15,16 @@ WATCH = "watch"
 """The commands: the benchmark itself (no word on the command line), and the subcommands."""
 SUBCOMMANDS = {
     DEMO: "run the demo cluster alone, in the foreground, until ^C",
-    CLEAN: "remove what the benchmark left in a cluster, without a screen",
-    DRILL: "make the leader fail again and again under load, and measure each election",
-    SWEEP: "measure reads and writes at one number of entries after the other",
-    WATCH: "show a cluster and its elections for as long as you like, and change nothing",
-    WORKER: "make load for a benchmark that runs on another machine, until it ends",
-    RUNS: "list the kept runs; show, label, remove or prune them",
-    COMPARE: "compare kept runs, or the runs of two labels",
-    REPORT: "make a report of kept runs",
-    REPLAY: "show a kept run on the screen again",
-    EXPORT: "write a kept run as a recording of the screen, for players of terminals",
+    CLEAN: "remove what the benchmark left in a cluster",
+    DRILL: "fail the leader repeatedly under load, and measure each election",
+    SWEEP: "measure reads and writes at increasing key counts",
+    WATCH: "monitor a cluster's health and elections (read-only)",
+    WORKER: "generate load for a benchmark on another machine",
+    RUNS: "list the saved runs; show, label, remove or prune them",
+    COMPARE: "compare saved runs, or the runs of two labels",
+    REPORT: "make a report of saved runs",
+    REPLAY: "replay a saved run in the TUI",
+    EXPORT: "write a saved run as a recording of the screen, for players of terminals",
 }
 """Description of each subcommand in ``--help``."""
 WORDS = {

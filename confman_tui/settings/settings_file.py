@@ -51,7 +51,7 @@ def read(path: Path) -> FileSettings:
     for written, value in _document(path, text).items():
         name = written.lower().replace("_", "-")
         if name in texts or (name == KEYS_TABLE and keys):
-            raise UsageError(f"{path}: {name} is there twice; leave one of the two out")
+            raise UsageError(f"{path}: {name} is set twice; leave one of the two out")
         if name == KEYS_TABLE:
             keys = _keys(path, value)
         elif name in _IN_FILE:
@@ -84,9 +84,9 @@ def _read(path: Path) -> str:
     try:
         found = os.fstat(descriptor)
         if not stat.S_ISREG(found.st_mode):
-            raise UsageError(f"{path}: is not an ordinary file")
+            raise UsageError(f"{path}: is not a regular file")
         if found.st_size > _LARGEST:
-            raise UsageError(f"{path}: is larger than 1 MB, which no settings file is")
+            raise UsageError(f"{path}: is larger than 1 MB, the limit for a settings file")
         return decoded(os.read(descriptor, _LARGEST))
     finally:
         os.close(descriptor)

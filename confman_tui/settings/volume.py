@@ -28,7 +28,7 @@ class Volume:
         return self.entries * self.value_bytes
 
     def __str__(self) -> str:
-        return f"{self.entries:,} entries of {size_words(self.value_bytes)}, {size_words(self.size)} on each node"
+        return f"{self.entries:,} keys of {size_words(self.value_bytes)}, {size_words(self.size)} on each node"
 
 
 class UnconfirmedVolumeError(UsageError):

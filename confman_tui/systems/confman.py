@@ -76,7 +76,7 @@ class Confman:
         ignores_case=True,
         longest_election_timeout_s=3.0,
         compresses=True,
-        remarks={64 * 1024: "values of 64 KiB and more, which Confman keeps as blobs: slower by far"},
+        remarks={64 * 1024: "values of 64 KiB and more, which Confman keeps as blobs: much slower"},
         advice={
             Meaning.LOGIN: "the API key was refused; --api-key or CONFMAN_BENCH_API_KEY",
             Meaning.FORBIDDEN: "this key may read but not write",
@@ -117,9 +117,9 @@ class Confman:
         # bool is a subclass of int, but not a valid term
         if type(term) is not int or not 0 <= term <= _MAX_TERM:
             shown = line(json.dumps(term), 40)
-            raise StatusError(f"term {shown} is no whole number from 0 to 2^63-1", foreign=False)
+            raise StatusError(f"term {shown} is not an integer from 0 to 2^63-1", foreign=False)
         if not isinstance(leader, str | None):
-            raise StatusError(f"leader {line(json.dumps(leader))} is no address of a node", foreign=False)
+            raise StatusError(f"leader {line(json.dumps(leader))} is not a node address", foreign=False)
         return Status(role == "leader", code == 200, term, leader)
 
     def status_reader(self) -> StatusReader:

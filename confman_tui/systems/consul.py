@@ -91,7 +91,7 @@ class Consul:
         longest_election_timeout_s=10.0,
         advice={
             Meaning.LOGIN: "the token was refused; --api-key or CONFMAN_BENCH_API_KEY",
-            Meaning.FORBIDDEN: "it wants a token that may read and write keys that begin with bench- (key_prefix), and "
+            Meaning.FORBIDDEN: "it needs a token that may read and write keys that begin with bench- (key_prefix), and "
             "agent:read; --api-key or CONFMAN_BENCH_API_KEY",
         },
     )
@@ -128,7 +128,7 @@ class Consul:
                 raise StatusError(self.facts.advice[meaning], foreign=False) from None
             raise StatusError(described(code, body), foreign=True) from None
         if not (isinstance(term, str) and term.isascii() and term.isdigit() and len(term) < 20):
-            raise StatusError(f"term {line(json.dumps(term), 40)} is no whole number", foreign=False)
+            raise StatusError(f"term {line(json.dumps(term), 40)} is not an integer", foreign=False)
         known = isinstance(leader, str) and leader != ""
         leads = state == "Leader" and known
         return Status(leads, known and votes, int(term), leader if known else None, address, version)

@@ -128,7 +128,7 @@ class Etcd:
         # In an election the node's header can be a term ahead of its status.
         term = str(answer.get("raftTerm", header.get("raft_term", "0")))
         if not all(_is_number(one) for one in (member, leader, term)):
-            raise StatusError("member, leader or term is no whole number from 0 to 2^64-1", foreign=False)
+            raise StatusError("member, leader or term is not an integer from 0 to 2^64-1", foreign=False)
         known = leader != "0"
         return Status(
             known and leader == member, known, int(term), leader if known else None, member, line(answer["version"])

@@ -200,7 +200,7 @@ class ConfmanApp(
         elif isinstance(event, LateWritesFound):
             self.say(late_words(event.scenario, event.keys), "error")
         elif isinstance(event, VerificationEnded) and event.result.missed:
-            self.say(f"The acknowledged writes of {event.scenario} were not judged: {event.result.note}", "warning")
+            self.say(f"The acknowledged writes of {event.scenario} were not checked: {event.result.note}", "warning")
         elif isinstance(event, GeneratorLimitReached):
             tip = f". Try {event.bound.advice}" if event.bound.advice else ""
             self.say(f"The generator is the limit, not the cluster: {event.bound.reason}{tip}", "warning")
@@ -225,7 +225,7 @@ class ConfmanApp(
         again = self.shown_key("sweep")
         way = f"{again} takes larger sizes"
         if event.seeded < event.held:
-            way = f"{self.shown_key('put_back')} puts the data back as seeded, {way}"
+            way = f"{self.shown_key('put_back')} resets the data, {way}"
         return f"{clean(event_text.refused_words(event)).capitalize()}: {way}."
 
     def _tick(self) -> None:

@@ -43,18 +43,18 @@ _STATE_MEANINGS: dict[NodeState, str] = {
 
 
 STATE_HELP = {
-    NodeState.UNKNOWN: "it was not asked yet",
-    NodeState.LEADER: "says that it leads, in the highest term: it serves writes",
+    NodeState.UNKNOWN: "not polled yet",
+    NodeState.LEADER: "leader in the highest term, serving writes",
     NodeState.ELECTED: "names itself as leader but does not serve yet",
     NodeState.FORMER_LEADER: "led before, and still names itself: neither leader nor follower",
     NodeState.FOLLOWER: "follows the serving leader",
-    NodeState.FOLLOWER_OF_DEAD: "says ready, and names a leader that is gone",
+    NodeState.FOLLOWER_OF_DEAD: "reports ready, but its leader is gone",
     NodeState.NOT_READY: "it knows no leader, or has no vote",
-    NodeState.STALE_LEADER: "says that it leads, in a term that is over",
+    NodeState.STALE_LEADER: "claims to be leader in an old term",
     NodeState.REFUSED: "nothing listens on its port",
     NodeState.SILENT: "it accepts connections and does not answer",
     NodeState.NOT_CONFMAN: "something else answers on its port",
-    NodeState.WRONG: "it answers with values that can't be",
+    NodeState.WRONG: "its status has invalid values",
 }
 """What each state of a node means, for the help and the cards' tooltips."""
 

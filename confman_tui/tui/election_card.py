@@ -120,15 +120,15 @@ def outcome(election: Election, names: Mapping[str, str], *, ongoing: bool = Fal
     if election.new_leader is None:
         return "→ electing" if ongoing else "→ no winner"
     term = "" if election.term_after is None else f", term {election.term_after}"
-    return f"→ {'leads on' if election.stalled else name_of(election.new_leader, names)}{term}"
+    return f"→ {'still leader' if election.stalled else name_of(election.new_leader, names)}{term}"
 
 
 def gap_words(election: Election) -> str:
     """How long writes were impossible; empty where no write was tried."""
     gap = election.without_writes_s
     if gap is not None:
-        return f"{numbers.short_seconds(gap)} without writes"
-    return "no gap in writes" if election.first_write_s is not None else ""
+        return f"{numbers.short_seconds(gap)} write downtime"
+    return "no write downtime" if election.first_write_s is not None else ""
 
 
 def text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
@@ -210,7 +210,7 @@ def bars(elections: Sequence[tuple[str, Election]], width: int, look: Look) -> l
     if whole <= 0:
         return []
     left = min(max(len(name) for name, _ in elections), width // 3)
-    lines = [Content.assemble(("Elections, to one scale", f"bold {look.accent}"))]
+    lines = [Content.assemble(("Elections, on one time scale", f"bold {look.accent}"))]
     for name, election in elections:
         drawn = bar(election, max(width - left - 12, 10), look, whole_s=whole)
         seconds = f" {numbers.short_seconds(seconds_of(election))}"

@@ -95,10 +95,10 @@ def _conclude(app: ConfmanApp, session: SessionThread, *, ended: bool) -> int:
 
     reasons = app.state.exit_reasons
     if not ended:
-        reasons.add(errors.EXIT_INTERRUPTED, "left before everything had ended", printed=True)
+        reasons.add(errors.EXIT_INTERRUPTED, "quit before cleanup had finished", printed=True)
         if not app.left_at_once:
             left = session.leave_behind()
-            sys.stderr.write(f"confman-tui: left before everything had ended{'; ' + left if left else ''}\n")
+            sys.stderr.write(f"confman-tui: quit before cleanup had finished{'; ' + left if left else ''}\n")
     if session.crash is not None:
         reason = reason_of(session.crash)
         sys.stderr.write(f"confman-tui: {reason.text}\n")

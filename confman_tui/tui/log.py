@@ -180,7 +180,7 @@ def describe(event: Event, names: Mapping[str, str], known: Collection[float], n
     line = event_text.line_of(event, lambda node: name_of(node, names), known, now)
     if line is None:
         return None
-    way_out = "; 'remove leftovers' takes them away" if isinstance(event, LeftoversFound) else ""
+    way_out = "; 'remove leftovers' deletes them" if isinstance(event, LeftoversFound) else ""
     return LogLine(line.at, line.glyph, clean(line.text) + way_out, line.topic, line.level, step_of=_step_of(event))
 
 

@@ -38,7 +38,7 @@ def finish(app: ConfmanApp) -> None:
         words = clean(f"{type(app.crash).__name__}: {app.crash}", 400)
         for line in traceback.format_exception(app.crash):
             sys.stderr.write("".join(f"{_plain(part)}\n" for part in line.splitlines()))
-        sys.stderr.write(f"confman-tui: a defect of the screen ended it: {words}\n")
+        sys.stderr.write(f"confman-tui: internal error in the TUI: {words}\n")
         app.state.exit_reasons.add(EXIT_CRASH, words, printed=True)
         return
     if said := app.farewell():

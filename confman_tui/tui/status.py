@@ -58,7 +58,7 @@ def writes(frame: Frame, look: Look) -> Part:
         return Part(f" ✕ NO WRITES for {lasted} ", look.pill(look.alarm), 0, f" ✕ NO WRITES {lasted} ", 4)
     if state.last_ack is None or now - state.last_ack > FRESH_S + 0.5:
         # nothing writes, and a probe would take capacity from the run's reads
-        return _reads(state, look) or Part(" ○ nothing writes now ", look.pill(look.dim), 0)
+        return _reads(state, look) or Part(" ○ no write traffic ", look.pill(look.dim), 0)
     if state.view is not None and state.view.leader is None and now - state.last_ack > _STILL_ACKED_S:
         # too short yet to count as a stretch without writes
         return Part(" ▲ writes wait for a leader ", look.pill(look.warn), 0, " ▲ writes wait ", 4)
@@ -81,7 +81,7 @@ def led(watched: Watched, frame: Frame, look: Look) -> Part:
     """Whether a node leads now: the first fact of a screen that only watches."""
     view, state = watched.view, frame.state
     if view is None:
-        return Part(" ○ asking the nodes ", look.pill(look.dim), 0)
+        return Part(" ○ polling the nodes ", look.pill(look.dim), 0)
     if view.leader is None:
         seconds = numbers.short_seconds(watched.since_leader_s(frame.now))
         return Part(
@@ -151,7 +151,7 @@ def activity(frame: Frame, look: Look, width: int) -> list[Part]:
         gone = numbers.short_seconds(frame.now - frame.closing_since)
         return [
             Part(f"leaving: {word} · {gone}", f"bold {look.warn}", 1, "leaving"),
-            Part(f"{shown_key('quit', state.keys)} leaves at once", look.dim, 4),
+            Part(f"{shown_key('quit', state.keys)} quits at once", look.dim, 4),
         ]
     row = state.rows.get(state.running or "")
     if row is not None and row.started is not None and state.phase in (Phase.RUNNING, Phase.STOPPING):
@@ -247,7 +247,7 @@ def generator(frame: Frame, look: Look) -> list[Part]:
     if sample is not None and over_limit(sample, frame.state.generator) is not None:
         return [Part("generator ● busy", look.warn, 4), Part(_short_reason(frame), look.warn, 7)]
     if frame.screen_lag_s >= SCREEN_LAG_LIMIT_S:
-        return [Part(f"generator ● ok, the screen is {frame.screen_lag_s * 1000:.0f} ms late", look.warn, 4)]
+        return [Part(f"generator ● ok, TUI lag {frame.screen_lag_s * 1000:.0f} ms", look.warn, 4)]
     parts = [Part("generator ● ok", look.good, 4)]
     cpu = _busiest(sample) if sample is not None else None
     if cpu is not None:
@@ -283,8 +283,8 @@ def watch(state: UiState, look: Look) -> list[Part]:
         return []
     every = numbers.short_interval(mode.pace.polls_every(mode.alert))
     if mode.alert:
-        return [Part(f"watch alert {every}", look.warn, 7, "alert", 8)]
-    return [Part(f"watch calm {every}", look.dim, 11)]
+        return [Part(f"polling every {every}", look.warn, 7, "alert", 8)]
+    return [Part(f"polling every {every}", look.dim, 11)]
 
 
 def replay(mark: ReplayMark, look: Look) -> Part:

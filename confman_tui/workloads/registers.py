@@ -164,7 +164,7 @@ class RegisterWorkload:
             async with asyncio.timeout(TIMEOUT_S):
                 entry = await self._client.get_entry(node, REGISTER_NAMESPACE, key, VALUE_BYTES)
         except TimeoutError:
-            outcome, detail = ReadOutcome.REFUSED, "no answer in time"
+            outcome, detail = ReadOutcome.REFUSED, "timed out"
         except ClusterError as error:
             if isinstance(error, UnreachableError) and error.kind is PollKind.NOT_SENT:
                 return  # this machine's trouble says nothing of the node

@@ -117,7 +117,7 @@ def main() -> int:
         gaps = leader_kills(cluster, arguments.kills)
         if gaps:
             low, middle, high = gaps[0], statistics.median(gaps), gaps[-1]
-            print(f"leader killed {len(gaps)} times: {low:.2f} / {middle:.2f} / {high:.2f} s without writes")
+            print(f"leader killed {len(gaps)} times: {low:.2f} / {middle:.2f} / {high:.2f} s write downtime")
         leader = wait_agreed(cluster)
         idle = idle_cpu(cluster, arguments.idle)
         for url, percent in idle.items():

@@ -168,7 +168,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--feed", action="store_true", help="made-up events instead of a demo cluster under load")
     parser.add_argument("--seconds", type=float, default=60.0)
-    parser.add_argument("--size", action="append", help="WIDTHxHEIGHT, again for more")
+    parser.add_argument("--size", action="append", help="WIDTHxHEIGHT (repeatable)")
     options = parser.parse_args()
     sizes = [tuple(map(int, size.split("x"))) for size in options.size] if options.size else list(SIZES)
     worst = 0.0

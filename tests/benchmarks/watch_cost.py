@@ -184,10 +184,9 @@ def main() -> int:
     good, found = True, {}
     with cluster_under_test(nodes, arguments.system) as cluster:
         print(
-            f"{cluster.kind} cluster, {', '.join(cluster.nodes)}; leader {cluster.leader()}; "
-            f"{cluster.entries()} entries before; {arguments.repeat} repetitions of {arguments.warmup} + "
-            f"{arguments.seconds} s; load of this machine in the last minute {os.getloadavg()[0]:.1f} (other work "
-            "spoils the figures)",
+            f"{cluster.kind} cluster, {', '.join(cluster.nodes)}; leader {cluster.leader()}; {cluster.entries()} keys "
+            f"at start; {arguments.repeat} repetitions of {arguments.warmup} + {arguments.seconds} s; load of this "
+            f"machine in the last minute {os.getloadavg()[0]:.1f} (other work spoils the figures)",
             flush=True,
         )
         warm(cluster, arguments.warm)

@@ -271,6 +271,6 @@ def run_side(side: str, cluster: ClusterUnderTest, name: str, length: Length) ->
         figures = SIDES[side](cluster, by_name(name), length, Path(folder))
     after = cluster.entries()
     if after != before:
-        raise RuntimeError(f"{side} left the cluster with {after} entries, it had {before}")
+        raise RuntimeError(f"{side} left the cluster with {after} keys, it had {before}")
     time.sleep(_SETTLE_S)
     return figures

@@ -82,7 +82,7 @@ async def test_only_a_nodes_own_word_makes_it_the_leader_that_is_asked(demo):
     leader, follower = await leader_and_follower(demo)
     async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
         await client.check_leads(leader)
-        with pytest.raises(NoLeaderError, match="does not lead"):
+        with pytest.raises(NoLeaderError, match="is not the leader"):
             await client.check_leads(follower)
     restarted = json.dumps({"cluster": {"role": "follower", "leaderKnown": False, "leader": None, "term": 3}})
     async with answering(http(503, restarted)) as server, ConfmanClient(ADMIN) as client:

@@ -143,7 +143,7 @@ def test_an_answer_has_an_end_in_time_however_regularly_its_bytes_come(ask):
             ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=2.0) as client,
         ):
             began = loop.time()
-            with pytest.raises(UnreachableError, match="no answer in time") as caught:
+            with pytest.raises(UnreachableError, match="timed out") as caught:
                 await ask(client, node.url)
             assert caught.value.kind is PollKind.TIMEOUT
             assert loop.time() - began < 4.0
@@ -154,7 +154,7 @@ def test_an_answer_has_an_end_in_time_however_regularly_its_bytes_come(ask):
 @pytest.mark.heavy
 async def test_single_bytes_as_fast_as_they_are_taken_end_in_time():
     async with hostile(flood(b"[", b" ")) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=0.2) as client:
-        with pytest.raises(UnreachableError, match="no answer in time"):
+        with pytest.raises(UnreachableError, match="timed out"):
             await client.count_entries(node.url)
 
 
@@ -165,7 +165,7 @@ def test_a_leader_that_drips_is_given_up_within_the_patience():
         loop = asyncio.get_running_loop()
         async with hostile(drip()) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=2.0) as client:
             began = loop.time()
-            with pytest.raises(ClusterError, match="the cluster took nothing for"):
+            with pytest.raises(ClusterError, match="the cluster accepted no request for"):
                 await LeaderRequests(lambda: node.url, patience_s=5.0).do(
                     lambda leader: client.put_entry(leader, "n", "k", "v")
                 )
@@ -181,7 +181,7 @@ async def test_headers_without_an_end_are_given_up():
             await client.list_namespaces(node.url)
         (poll,) = await poll_once((node.url,), deadline_s=DEADLINE_S)
         assert poll.kind is PollKind.NOT_CONFMAN
-        assert poll.detail == "does not speak HTTP: headers or chunks without end", "can follow the node's name"
+        assert poll.detail == "does not speak HTTP: endless headers or chunks", "can follow the node's name"
 
 
 @pytest.mark.parametrize(
@@ -189,7 +189,7 @@ async def test_headers_without_an_end_are_given_up():
     [
         (flood(b"{"), "answers with more than 1 MB"),
         (flood(b"x"), "answers with more than 1 MB"),
-        (bomb(8), "answers compressed (gzip), which was not asked for"),
+        (bomb(8), "sent an unrequested compressed response (gzip)"),
         (Reply(307, {"Location": "http://10.1.2.3:99/health/ready?a=b"}), "redirects to http://10.1.2.3:99, which"),
         (Reply(302, {"Location": "/elsewhere"}), "redirects to /elsewhere, which is not followed"),
         (Reply(301), "redirects to no Location"),

@@ -102,7 +102,7 @@ async def test_the_answer_to_a_request_that_was_given_up_is_not_taken_for_the_ne
         (
             b"HTTP/1.1 101 X\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n",
             httpx.RemoteProtocolError,
-            "changes the protocol",
+            "switches protocols",
         ),
     ],
 )
@@ -129,7 +129,7 @@ async def test_what_is_not_body_is_bounded_too(begin, more):
     """Endless trailers took 580 MB within a poll's deadline, and held up the polls of the other nodes."""
     server = Server(begin + more * (2 * FRAME_BYTES // len(more)))
     async with asking(server) as (transport, request), asyncio.timeout(DEADLINE_S):
-        with pytest.raises(httpx.RemoteProtocolError, match="headers or chunks without end"):
+        with pytest.raises(httpx.RemoteProtocolError, match="endless headers or chunks"):
             await transport.handle_async_request(request)
         await until(lambda: server.ended, "the connection is closed")
 

@@ -73,7 +73,12 @@ async def test_a_good_certificate_is_taken(authority):
 @pytest.mark.parametrize(
     ("host", "expired", "known", "words"),
     [
-        ("127.0.0.1", False, False, "its certificate is of a CA that is not trusted here (--ca-file FILE names one)"),
+        (
+            "127.0.0.1",
+            False,
+            False,
+            "its certificate is signed by a CA that is not trusted here (--ca-file FILE names one)",
+        ),
         ("nowhere.example", False, True, "its certificate is for another host"),
         ("127.0.0.2", False, True, "its certificate is for another host"),
         ("127.0.0.1", True, True, "its certificate has expired"),
@@ -141,8 +146,8 @@ def test_a_file_of_cas_as_people_save_it(authority, tmp_path):
     ("content", "words"),
     [
         (None, "is not there; it must be a file of CAs in PEM"),
-        ("folder", "is no file; it must be a file of CAs in PEM"),
-        ("fifo", "is no file; it must be a file of CAs in PEM"),
+        ("folder", "is not a file; it must be a file of CAs in PEM"),
+        ("fifo", "is not a file; it must be a file of CAs in PEM"),
         ("", "holds no certificate in PEM"),
         ("hello", "holds no certificate in PEM"),
         ("-----BEGIN CERTIFICATE-----\nnonsense\n-----END CERTIFICATE-----\n", "holds no certificate in PEM"),

@@ -36,7 +36,7 @@ FOLLOWS = view().node(C)
         (replace(FOLLOWS, state=NodeState.FOLLOWER_OF_DEAD), "follows a dead leader"),
         (replace(FOLLOWS, state=NodeState.ELECTED), "elected, not serving"),
         (replace(FOLLOWS, state=NodeState.REFUSED, ready=False), "refused"),
-        (replace(FOLLOWS, state=NodeState.SILENT, ready=False), "not answering"),
+        (replace(FOLLOWS, state=NodeState.SILENT, ready=False), "unresponsive"),
     ],
 )
 def test_a_node_has_caught_up_when_it_is_ready_and_in_its_leaders_term(node, why):

@@ -63,22 +63,22 @@ def test_the_figures_of_a_node_are_those_of_its_last_poll(settled):
     feed(settled, answer(B, 11.0, "follower", A, 3, took=0.25))
     view = settled.view(11.5).node(B)
     assert (view.latency_s, view.last_answer, view.term, view.names_leader) == (0.25, 11.0, 3, A)
-    feed(settled, failure(B, 11.3, PollKind.TIMEOUT, "no answer in time"))
+    feed(settled, failure(B, 11.3, PollKind.TIMEOUT, "timed out"))
     view = settled.view(12.0).node(B)
     assert (view.state, view.ready, view.last_answer, view.since) == (NodeState.SILENT, False, 11.0, 11.3)
-    assert (view.term, view.detail) == (3, "no answer in time")
+    assert (view.term, view.detail) == (3, "timed out")
     feed(settled, answer(B, 12.0, "follower", A, 3))
     assert settled.view(12.1).node(B).detail == ""
 
 
 def test_a_fact_says_when_it_was_asked_seen_and_how_sure_that_is(settled):
-    facts = feed(settled, failure(A, 10.1, PollKind.TIMEOUT, "no answer in time"))[:2]
+    facts = feed(settled, failure(A, 10.1, PollKind.TIMEOUT, "timed out"))[:2]
     assert [(fact.kind, fact.node, fact.term, fact.at) for fact in facts] == [
         (FactKind.NOT_ANSWERING, A, 3, 10.1),
         (FactKind.LEADER_LOST, A, 3, 10.1),
     ]
     for fact in facts:
-        assert fact.detail == "no answer in time"
+        assert fact.detail == "timed out"
         assert fact.uncertainty_s == pytest.approx(0.1)
         assert fact.seen == pytest.approx(10.49)
     assert settled.last_good == 10.0

@@ -97,8 +97,8 @@ TAILS: list[tuple[str, Callable[[bytes], bytes], str]] = [
     ("a head cut short", lambda rec: rec[:9], "head is cut short"),
     ("zeros", lambda rec: bytes(len(rec)), "all zero"),
     ("more zeros", lambda rec: bytes(100_000), "all zero"),
-    ("zeros in its place", lambda rec: rec[:40] + bytes(len(rec) - 40), "entry 4 is not as it was written"),
-    ("garbage", lambda rec: b"\xc5REC" * 50, "head is not as it was written"),
+    ("zeros in its place", lambda rec: rec[:40] + bytes(len(rec) - 40), "entry 4 is corrupt"),
+    ("garbage", lambda rec: b"\xc5REC" * 50, "head is corrupt"),
 ]
 
 
@@ -206,7 +206,7 @@ def test_a_crafted_folder_runs_no_code(tmp_path, kind):
     size = len(crafted).to_bytes(4, "little")
     crc = zlib.crc32(crafted, zlib.crc32(size, zlib.crc32(SNAPSHOT_MAGIC)))
     (folder / "snapshot").write_bytes(SNAPSHOT_MAGIC + size + crc.to_bytes(4, "little") + crafted)
-    with pytest.raises(DamagedError, match="no part of a snapshot"):
+    with pytest.raises(DamagedError, match="not part of a snapshot"):
         open_storage(folder, Store(), fsync=False)
     with (folder / "snapshot").open("wb") as file:
         Writer(file, Head((bytes([kind]) + crafted, 2, 1), (command("x"), 1, 1), [], 0))

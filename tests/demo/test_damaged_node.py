@@ -55,9 +55,9 @@ def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(tm
     (line,) = [line for line in ended.stderr.splitlines() if "journal is damaged" in line]
     assert f"{damaged / 'journal'} is damaged at byte" in line
     assert f"remove the folder {damaged}" in line
-    assert "has ended by itself" in line
+    assert "exited unexpectedly" in line
     assert "read-1u" in ended.stdout, ended.stderr
-    assert "on the disks of a majority of the nodes (--demo-fsync)" in " ".join(ended.stdout.split())
+    assert "on a majority (--demo-fsync)" in " ".join(ended.stdout.split())
     assert "3 demo nodes, with fsync" in ended.stderr
     with DemoCluster(ports="auto", election_timeout_ms=FAST, data_dir=folder) as cluster:
         assert cluster.wait_ready(DEADLINE_S), "a majority is ready"
@@ -130,7 +130,7 @@ def test_a_node_that_died_by_itself_is_reported_and_revived():
         os.kill(cluster.pids[dead], signal.SIGKILL)
         (ended,) = wait_for(cluster.take_ended, "its end is seen")
         sentence = ended.sentence
-        assert sentence.startswith(f"{dead} has ended by itself: killed by SIGKILL; bring it back")
+        assert sentence.startswith(f"{dead} exited unexpectedly: killed by SIGKILL; bring it back")
         done, failed = injector.revive()
         assert failed == ()
         assert [(fault.kind, fault.node) for fault in done] == [(FaultKind.RESUME, alive), (FaultKind.RESTART, dead)]

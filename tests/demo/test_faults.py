@@ -235,7 +235,7 @@ def test_faults_that_cannot_be_done_say_why(cluster):
     url = others(cluster, leader_of(cluster))[0]
     with pytest.raises(FaultRefusedError, match=r"not a node of the demo cluster"):
         cluster.kill("http://127.0.0.1:1")
-    with pytest.raises(FaultRefusedError, match="runs already"):
+    with pytest.raises(FaultRefusedError, match="is already running"):
         cluster.restart(url)
     cluster.resume(url)
     cluster.pause(url)

@@ -39,7 +39,7 @@ def test_a_request_without_an_answer_is_reported_while_it_waits(engine, server, 
     listener = Listener()
     outcome = run(engine, replace(plan(users=1, seconds=0.3), workers=workers), observer=listener)
     assert outcome.failures == 0
-    assert set(listener.troubles) == {"a request is without an answer"}
+    assert set(listener.troubles) == {"a request is stalled"}
 
 
 def test_all_well_is_no_trouble_nor_is_a_wrong_key(engine, server):

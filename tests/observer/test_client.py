@@ -218,9 +218,7 @@ async def test_an_observer_that_is_killed_is_replaced_and_goes_on_with_other_key
         keys = keys_of(watched.book)
         assert len(set(keys)) == len(keys)
         assert all(watched.observer.is_spent_key(key) for key in keys)
-        assert watched.troubles == [
-            "the process that polls the nodes ended (it was killed by SIGKILL) and is started again"
-        ]
+        assert watched.troubles == ["the polling process ended (it was killed by SIGKILL) and is being restarted"]
 
 
 async def test_its_process_hides_the_key_and_ends_with_it(demo, monkeypatch):

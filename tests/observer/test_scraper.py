@@ -59,11 +59,11 @@ def test_each_node_is_asked_on_time_between_its_polls_and_alone(alert, every, po
         (http(200, b"<html>"), "not Prometheus' text format", WITHOUT_METRICS_S),
         (
             http(200, b"x", "Content-Encoding: gzip"),
-            "answers compressed (gzip), which was not asked for",
+            "sent an unrequested compressed response (gzip)",
             WITHOUT_METRICS_S,
         ),
         (http(200, b"#" * (METRICS_BYTES + 1)), "answers with more than 1 MB at /metrics", WITHOUT_METRICS_S),
-        (lambda request: None, "no answer in time", CALM_S),
+        (lambda request: None, "timed out", CALM_S),
     ],
     ids=["missing", "redirect", "other text", "compressed", "too large", "silent"],
 )

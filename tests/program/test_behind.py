@@ -88,8 +88,10 @@ def test_writes_missing_on_a_node_that_stays_not_ready_are_not_judged(
     assert without["node"].endswith(name)
     # behind since the run's beginning or a bit later: five seconds of it are enough
     assert int(without["why"].removeprefix("not ready for ").partition(" s")[0]) >= 5
-    assert f"judged without {name} ({without['why']})" in verification["note"]
-    assert f"write-10u NOT JUDGED: judged without {name} ({without['why']}); {verification['not_caught_up']:,}" in said
+    assert f"checked without {name} ({without['why']})" in verification["note"]
+    assert (
+        f"write-10u INCONCLUSIVE: checked without {name} ({without['why']}); {verification['not_caught_up']:,}" in said
+    )
     summary = json.loads((tmp_path / "results" / "small-write-10u_summary.json").read_text())
     assert summary["verification"]["without"] == [without]
 
@@ -120,5 +122,5 @@ def test_with_all_nodes_well_nothing_is_waited_for(tmp_path):
     verification, said, _ = verified(lambda *_: None, tmp_path)
     # a node whose answer is late just then is waited for: on a busy machine
     assert "(not ready)" not in said
-    assert "waiting for" not in said or "(not answering)" in said, said
+    assert "waiting for" not in said or "(unresponsive)" in said, said
     assert (verification["without"], verification["note"]) == ([], "")

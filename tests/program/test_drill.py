@@ -103,7 +103,7 @@ def assert_returned(document, log, home):
         undone = {"kill": "restart", "pause": "resume", "isolate": "heal"}[row["fault"]]
         assert f"fault: {undone} {row['node']} (drill)" in log
         assert line.startswith(f"drill round {number} of {len(rows)}: ")
-        assert line.endswith(f" s without writes, back after {short_seconds(row['return_s'])}")
+        assert line.endswith(f" s write downtime, back after {short_seconds(row['return_s'])}")
         assert row["return_s"] > 0.0
         assert row["no_return"] == ""
         assert float(written["return_s"]) == row["return_s"]

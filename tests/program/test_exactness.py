@@ -127,8 +127,8 @@ def test_a_rate_that_cannot_be_kept_is_named_everywhere(tmp_path):
         ended = run([*flags, "--duration", "1500ms", "--rate", "100"], tmp_path)
     assert ended.returncode == 0, ended.stderr
     assert "read-10u started: 1 user, 100/s" in ended.stderr
-    assert "never began" in ended.stderr
-    assert "of 150 requests were due and never began" in " ".join(ended.stdout.split())
+    assert "never sent" in ended.stderr
+    assert "of 150 requests were scheduled but never sent" in " ".join(ended.stdout.split())
 
 
 @pytest.mark.slow

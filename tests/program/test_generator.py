@@ -63,7 +63,7 @@ def test_a_saturated_generator_is_exit_6_where_that_is_wanted(node, tmp_path):
     document = summary_of(tmp_path, "read-100u")
     bound = document["generator_bound"]
     assert 3 <= bound["seconds"] <= 4
-    assert bound["reason"].rpartition("cores: ")[2].startswith(("the load's thread used", "the load's loop was"))
+    assert bound["reason"].rpartition("cores: ")[2].startswith(("the load thread used", "event-loop lag"))
     assert "fewer users" in bound["advice"]
     assert ended.stderr.count("read-10u: generator-bound, not the cluster's limit: ") == 1
     assert "  generator-bound" in ended.stdout.splitlines()
@@ -128,7 +128,7 @@ def test_a_saturated_worker_is_named(node, tmp_path):
     assert (
         document["generator_bound"]["reason"]
         .rpartition("cores: ")[2]
-        .startswith(("worker-1 used up to", "the load's loop was"))
+        .startswith(("worker-1 used up to", "event-loop lag"))
     )
     assert document["generator"]["worker_cpu"]["worker-1"]["max"] > 0
     assert document["generator"]["program_cpu"]["mean"] >= document["generator"]["worker_cpu_max"]["mean"] * 0.8

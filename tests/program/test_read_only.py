@@ -30,15 +30,15 @@ def test_nothing_but_reads_reaches_the_cluster(tmp_path):
 
         missing = run(["--nodes", cluster.nodes, "--headless", "--namespace", "nowhere", "--read-only"], tmp_path)
         assert missing.returncode == 3
-        assert "--namespace nowhere: the cluster holds no entry in it" in missing.stderr
+        assert "--namespace nowhere: the cluster has no keys in it" in missing.stderr
         assert {method for method, _ in servers.requests} == {"GET"}
 
 
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
-        (["--namespace", "a"], "--namespace needs --read-only: this program writes to namespaces of its own alone"),
-        (["--read-only"], "--read-only needs --namespace NAME, whose entries are read"),
+        (["--namespace", "a"], "--namespace needs --read-only: this program writes only to its own namespaces"),
+        (["--read-only"], "--read-only needs --namespace NAME, whose keys are read"),
         (["--namespace", "a b", "--read-only"], "is not a valid namespace name"),
         (
             ["--namespace", "a", "--read-only", "--scenario", "write-1u"],

@@ -54,8 +54,8 @@ def test_the_files_of_a_killed_run_stay_readable_and_are_marked(tmp_path):
             started.wait_end()
         finally:
             started.process.kill()
-    assert going_on.endswith("under way")
-    assert listed(tmp_path).endswith("broken off")
+    assert going_on.endswith("in progress")
+    assert listed(tmp_path).endswith("aborted")
     (one,) = store.runs()
     assert (one.complete, one.scenario, one.users) == (False, "write-1u", 1)
     killed = store.find(one.id)
@@ -65,7 +65,7 @@ def test_the_files_of_a_killed_run_stay_readable_and_are_marked(tmp_path):
     reader.close()
     assert any(isinstance(event, SampleRecorded) for _, event in EventsReader(killed.path(EVENTS)))
     assert killed.result() is None
-    assert "broken off" in listed(tmp_path, "show", "latest")
+    assert "aborted" in listed(tmp_path, "show", "latest")
     assert not [path.name for path in (tmp_path / "results").glob("small-write-1u_*")], "nothing was published"
 
 

@@ -213,7 +213,7 @@ def test_a_run_that_lost_its_workers_gives_the_code_of_that(keys, tmp_path):
             else:
                 assert screen.summary("write-10u")["invalid"].startswith("worker-")
                 assert screen.leave() == EXIT_WORKERS
-                assert screen.shows("exit code 7: write-10u: the figures are invalid: worker-")
+                assert screen.shows("exit code 7: write-10u: the results are invalid: worker-")
         finally:
             screen.end()
 
@@ -225,13 +225,13 @@ def test_a_key_pressed_too_early_is_kept_and_s_forgets_it(tmp_path):
         try:
             screen.wait_shows("looking for the cluster")
             screen.press("1")
-            screen.wait_shows("write-1u starts when the data is there")
+            screen.wait_shows("write-1u starts after seeding")
             screen.press("s")
             screen.wait_shows("write-1u will not start: stopped")
             screen.press("3")
-            screen.wait_shows("read-1u starts when the data is there")
+            screen.wait_shows("read-1u starts after seeding")
             screen.press("4")
-            screen.wait_shows("2 scenarios start when the data is there")
+            screen.wait_shows("2 scenarios start after seeding")
             server.control(delay_s=0.0)
             assert screen.summary("read-10u")["requests"] > 0
             assert screen.summary("read-1u")["requests"] > 0, "both waited for their turn"

@@ -127,7 +127,7 @@ async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(node,
         await run_sweep(session)
         (series,) = session.series
         assert [point.value for point in series.points] == [100, 300]
-        assert "50 entries are left out: the cluster holds" in recorded.texts()
+        assert "50 keys are skipped: the cluster holds" in recorded.texts()
         assert not series.stopped_early
         for point in series.points:
             assert [result.name for result in point.results] == ["read-1u", "write-1u"]
@@ -140,7 +140,7 @@ async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(node,
         (refused,) = [event for event in recorded.events if isinstance(event, SweepRefused)]
         assert refused.held > 10 == refused.largest
         session.interactive = False
-        with pytest.raises(UsageError, match="more than each size asked for"):
+        with pytest.raises(UsageError, match="more than every requested size"):
             await run_sweep(session)
         session.settings = replace(session.settings, entries=(100_000,), payload_bytes=1024**2)
         with pytest.raises(UsageError, match="GB on each node, and more than 2 GB needs --yes"):

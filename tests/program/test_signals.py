@@ -69,14 +69,14 @@ def test_the_first_ends_a_wait_and_the_second_the_program(cluster, tmp_path):
         started.wait_said("seeding:")
         wait_for(lambda: cluster.trio.namespaces, "the first namespace")
         cluster.stall(all_but_health, drips=True)
-        wait_for(lambda: cluster.stalled, "a request without an answer")
+        wait_for(lambda: cluster.stalled, "a request unanswered")
         started.process.send_signal(signal.SIGTERM)
         started.wait_said("cleaning: tier small")
         started.process.send_signal(signal.SIGINT)
         assert started.wait_end() == EXIT_INTERRUPTED, started.said()
     finally:
         started.process.kill()
-    assert "SIGINT again: leaving at once; 5 namespaces bench-small-… stay on the cluster" in started.said()
+    assert "SIGINT again: quitting immediately; 5 namespaces bench-small-… stay on the cluster" in started.said()
     assert "cleaning failed" not in started.said(), "it gave up by itself"
     assert "Traceback" not in started.said()
     started.assert_nothing_left()
@@ -94,7 +94,7 @@ def test_one_is_enough_where_no_node_answers_anything(cluster, tmp_path):
             programs.append(StartedProgram([*given, "--nodes", cluster.nodes, "--wait", "1h"], home))
         for started in programs:
             started.wait_said("finding:")
-            wait_for(lambda: cluster.stalled, "a request without an answer")
+            wait_for(lambda: cluster.stalled, "a request unanswered")
             started.process.send_signal(signal.SIGTERM)
         for started in programs:
             assert started.wait_end() == EXIT_INTERRUPTED, started.said()
@@ -150,7 +150,7 @@ def test_the_second_ends_a_worker(tmp_path):
             served = server.control()["put"]
             wait_for(lambda: server.control()["put"] >= served + 10, "a request in flight of each user")
             worker.process.send_signal(signal.SIGTERM)
-            worker.wait_said("again: leave at once")
+            worker.wait_said("repeat to quit immediately")
             worker.process.send_signal(signal.SIGINT)
             assert worker.wait_end() == EXIT_INTERRUPTED, worker.said()
             assert "Traceback" not in worker.said()
@@ -178,7 +178,7 @@ def test_the_second_ends_the_embedded_cluster(tmp_path):
         wait_for(lambda: "ends it." in started.output.read_text(), started.said)
         started.note_ports()
         started.process.send_signal(signal.SIGTERM)
-        wait_for(lambda: "Ending the demo cluster." in started.output.read_text(), started.said)
+        wait_for(lambda: "Stopping the demo cluster." in started.output.read_text(), started.said)
         started.process.send_signal(signal.SIGINT)
         assert started.wait_end() == EXIT_INTERRUPTED, started.said()
     finally:
@@ -211,7 +211,7 @@ def test_the_second_ends_the_screen(output, cluster, tmp_path):
         screen.wait_idle()
         cluster.stall(all_but_health, drips=True)
         screen.press("2")
-        wait_for(lambda: cluster.stalled, "a request without an answer")
+        wait_for(lambda: cluster.stalled, "a request unanswered")
         if output == "stopped":
             screen.stop_output()
         screen.process.send_signal(signal.SIGTERM)

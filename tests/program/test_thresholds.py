@@ -75,7 +75,7 @@ def test_a_shell_gets_9_and_a_line_for_each_that_was_not_held(node, tmp_path):
     lines = ended.stderr.splitlines()
     assert "confman-tui: exit code 9: read-1u: threshold write.p(99)<50ms is unknown: no write succeeded" in lines
     [broken] = [line for line in lines if line.startswith("confman-tui: also (by itself exit code 9): ")]
-    assert "read-1u: threshold read.max<1us is broken: " in broken
+    assert "read-1u: threshold read.max<1us failed: " in broken
     [scenario] = json.loads(ended.stdout)["scenarios"]
     assert [one["state"] for one in scenario["thresholds"]] == ["unknown", "broken", "held"]
     assert said_by_all(tmp_path / "results") == ("failed: threshold unknown", 9)

@@ -70,7 +70,7 @@ async def test_it_ends_by_itself_with_the_verdict_on_its_thresholds(tmp_path):
 def test_a_threshold_about_writes_is_refused(run_here):
     done = run_here(["watch", "--threshold", "write.p(99)<50ms"])
     assert (done.returncode, done.stderr.count("\n")) == (2, 1)
-    assert "can't be judged by watching" in done.stderr
+    assert "can't be checked by watching" in done.stderr
 
 
 @pytest.mark.heavy

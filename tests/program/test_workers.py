@@ -152,7 +152,7 @@ def test_a_worker_that_leaves_in_a_run_makes_it_invalid(tmp_path):
             worker.process.kill()
         (row,) = json.loads(master.output.read_text())["scenarios"]
         assert f"-{worker.process.pid} has left" in row["invalid"]
-        assert "the figures are invalid" in master.said()
+        assert "the results are invalid" in master.said()
         # it waited for its requests and reported them: nothing is missing
         assert row["requests"] == written(server)
         master.assert_nothing_left()
@@ -183,7 +183,7 @@ def test_a_worker_without_a_master_gives_up(tmp_path):
             ["worker", "--master", address, "--wait", "1s"], tmp_path, CONFMAN_BENCH_WORKER_TOKEN=TOKEN
         )
     assert refused.returncode == 3
-    assert f"what answers at {address} is no master, or has another {VARIABLE} than this worker" in refused.stderr
+    assert f"what answers at {address} is not a master, or has another {VARIABLE} than this worker" in refused.stderr
     nowhere = run_program(["worker", "--master", "nowhere.invalid:5557"], tmp_path, CONFMAN_BENCH_WORKER_TOKEN=TOKEN)
     assert nowhere.returncode == 3
     assert "host 'nowhere.invalid' is not known" in nowhere.stderr
@@ -195,7 +195,7 @@ def test_workers_that_do_not_come_end_the_program_with_a_sentence(tmp_path):
     with Server() as server:
         done = run_program([*served(server), "--expect-workers", "1", "--wait", "1s"], tmp_path)
     assert done.returncode == 7, done.stderr
-    assert re.search(r"0 of 1 workers from elsewhere joined at 127\.0\.0\.1:\d+ within 1 s", done.stderr)
+    assert re.search(r"0 of 1 remote workers joined at 127\.0\.0\.1:\d+ within 1 s", done.stderr)
     assert "Traceback" not in done.stderr
 
 
@@ -210,7 +210,7 @@ def test_workers_that_do_not_come_end_the_program_with_a_sentence(tmp_path):
         (["--workers", "65"], "--workers: 65 is outside 0 to 64"),
         (["--workers", "2", "--master-bind", "::1:5"], "--master-bind: '::1:5' must be HOST:PORT"),
         (["--master-bind", "0.0.0.0:5557"], "--master-bind needs --expect-workers"),
-        (["--master", "here:5"], "--master does not go with confman-tui; it belongs to confman-tui worker"),
+        (["--master", "here:5"], "--master can't be used with confman-tui; it belongs to confman-tui worker"),
     ],
 )
 def test_wrong_use(arguments, said, run_here):
@@ -297,7 +297,7 @@ def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not
             assert programs[2].wait_end() == 2, programs[2].said()
             assert f"the master sends to {server.url}, which this worker's --nodes do not name" in programs[2].said()
             assert stranger.wait_end() == 3, stranger.said()
-            assert f"is no master, or has another {VARIABLE} than this worker" in stranger.said()
+            assert f"is not a master, or has another {VARIABLE} than this worker" in stranger.said()
             assert master.wait_end() == 7, master.said()
         finally:
             for program in programs:
@@ -320,7 +320,7 @@ async def test_the_cluster_is_shown_even_if_the_workers_do_not_join(tmp_path):
         try:
             await session.open()
             assert session.is_open
-            assert "0 of 1 workers from elsewhere joined" in recorded.texts()
+            assert "0 of 1 remote workers joined" in recorded.texts()
             # a run waits for them again; a stop ends the wait, and is no error
             session.settings = replace(settings, wait_s=60.0)
 

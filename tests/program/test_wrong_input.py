@@ -86,9 +86,9 @@ def test_a_settings_file_that_can_not_be_one(tmp_path):
     file.write_text("users = " + "[" * 5000 + "]" * 5000)
     refused("nested too deeply")
     os.mkfifo(file)
-    refused("is not an ordinary file")
+    refused("is not a regular file")
     file.symlink_to("/dev/zero")
-    refused("is not an ordinary file")
+    refused("is not a regular file")
     refused("File name too long", tmp_path / ("x" * 300))
 
 
@@ -98,7 +98,7 @@ def test_a_folder_of_its_own_that_can_not_be_made(node, tmp_path):
     ended = run(["--headless", "--nodes", node.urls[0]], tmp_path, XDG_STATE_HOME=str(folder))
     assert ended.returncode == 2, ended.stderr
     last = ended.stderr.strip().splitlines()[-1]
-    assert f"the folder {folder}/confman-tui can't be made: file name too long; XDG_STATE_HOME" in last
+    assert f"the folder {folder}/confman-tui can't be created: file name too long; XDG_STATE_HOME" in last
     assert "Traceback" not in ended.stderr
 
 
@@ -111,7 +111,7 @@ def test_a_terminal_that_can_not_show_a_screen(given, named, tmp_path):
     screen = TerminalProgram(["--demo", "--demo-ports", "auto"], tmp_path, **given)
     try:
         assert screen.wait_end() == 2
-        screen.wait_shows("confman-tui: the screen needs a terminal")
+        screen.wait_shows("confman-tui: the TUI needs a terminal")
         assert named in sentence_of(screen.said())
     finally:
         screen.end()

@@ -35,9 +35,9 @@ def test_each_outage_has_its_own_cause():
         *(window(12, 13.5), ElectionMeasured(spurious)),
     )
     assert found == [
-        (5.0, "no write for 1.50 ± 0.02 s; kill 127.0.0.1:6100 (you)"),
-        (9.0, "no write for 2.00 ± 0.02 s; pause 127.0.0.1:6200 (schedule)"),
-        (12.0, "no write for 1.50 ± 0.02 s; spurious: it answered"),
+        (5.0, "write downtime 1.50 ± 0.02 s; kill 127.0.0.1:6100 (you)"),
+        (9.0, "write downtime 2.00 ± 0.02 s; pause 127.0.0.1:6200 (schedule)"),
+        (12.0, "write downtime 1.50 ± 0.02 s; spurious: it answered"),
     ]
 
 
@@ -46,7 +46,7 @@ def test_one_that_lasts_at_the_end_counts_once(closed):
     still = WritesAcknowledged((), START + 14.9, WriteWindow(START + 10, None, 0.01))
     found = outages(window(2, 3), still, *([window(10, 16)] if closed else []), window(20, 21))
     words = "6.00 ± 0.02 s" if closed else "5.00 ± 0.01 s, until the end of the run"
-    assert found == [(2.0, "no write for 1.00 ± 0.02 s"), (10.0, f"no write for {words}")]
+    assert found == [(2.0, "write downtime 1.00 ± 0.02 s"), (10.0, f"no write for {words}")]
 
 
 def test_the_account_is_in_order_and_names_nodes_as_asked():
@@ -75,11 +75,11 @@ def test_one_that_writes_ended_and_nothing_confirmed_was_none():
 
 def test_one_in_which_the_attempts_ceased_counts_as_far_as_it_was_seen():
     seen = (WritesAcknowledged((), START + 3, WriteWindow(START + 2, None, 0.01)), WritesAcknowledged((), START + 8))
-    assert outages(*seen) == [(2.0, "no write for 6.00 ± 0.01 s")]
-    assert outages(*seen, until=5) == [(2.0, "no write for 3.00 ± 0.01 s, until the end of the run")]
-    assert outages(*seen, window(2, 12)) == [(2.0, "no write for 10.00 ± 0.02 s")], "a write hung all the time"
+    assert outages(*seen) == [(2.0, "write downtime 6.00 ± 0.01 s")]
+    assert outages(*seen, until=5) == [(2.0, "write downtime 3.00 ± 0.01 s, until the end of the run")]
+    assert outages(*seen, window(2, 12)) == [(2.0, "write downtime 10.00 ± 0.02 s")], "a write hung all the time"
 
 
 def test_one_in_which_this_program_stood_still_is_not_the_clusters():
     ((_, words),) = outages(WindowClosed(WriteWindow(START + 2, START + 5, 0.02, stood_still_s=2.6)))
-    assert words.endswith("this program stood still")
+    assert words.endswith("this program was stalled")

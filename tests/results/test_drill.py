@@ -30,9 +30,9 @@ def _drill():
             result_samples.election(without_writes_s=2.62, recover90_s=None),
             no_return="did not come back: not ready for 30 s",
         ),
-        DrillRound(3, 3, election.fault, False, "too few writes to judge", None),
+        DrillRound(3, 3, election.fault, False, "too few writes to measure", None),
     )
-    return DrillEnded(rounds, Verification(acknowledged=10, checked=10), "2 of 3 rounds judged, no write lost.")
+    return DrillEnded(rounds, Verification(acknowledged=10, checked=10), "2 of 3 rounds checked, no write lost.")
 
 
 def test_the_drills_document_has_the_names_that_were_agreed():
@@ -54,7 +54,7 @@ def test_the_drills_document_has_the_names_that_were_agreed():
     }
     assert {name: first[name] for name in expected} == expected
     assert (first["return_s"], second["no_return"]) == (0.25, "did not come back: not ready for 30 s")
-    assert (third["judged"], third["reason"], third["elect_s"]) == (False, "too few writes to judge", None)
+    assert (third["judged"], third["reason"], third["elect_s"]) == (False, "too few writes to measure", None)
     assert document["verification"]["acknowledged"] == 10
     assert document["spread"]["without_writes_s"] == {
         "min": 1.62,
@@ -99,7 +99,7 @@ def test_an_unjudged_round_never_counts():
     ended = DrillEnded((DrillRound(1, 1, election.fault, False, "no steady state", election),), None, "Nothing judged.")
     assert drill_document(ended)["spread"]["without_writes_s"]["min"] is None
     assert "min" not in drill_table(ended)
-    assert "round 1 unjudged: no steady state" in drill_table(ended)
+    assert "round 1 inconclusive: no steady state" in drill_table(ended)
     assert "no round was run" in drill_table(DrillEnded((), None, "Stopped."))
 
 
@@ -113,14 +113,14 @@ def test_the_drills_table():
         "median                               0.12   1.43   1.50   1.60  2.50       2.12    0.25",
         "max = p95                            0.12   1.43   1.50   1.60  2.50       2.62    0.25",
         "round 2: 127.0.0.1:6100 did not come back: not ready for 30 s",
-        "round 3 unjudged: too few writes to judge",
+        "round 3 inconclusive: too few writes to measure",
         "seconds from the fault until the leader was seen lost (detect), a new one elected, all nodes agreed,",
         "    the first write was acknowledged, and 90 % of the rate before were back",
         "no writes: for how long, ± 0.02 s, wherever it began",
         "return: seconds from the end of the fault until the node had caught up",
         "of 2 rounds the 95th percentile is the maximum",
         "writes: ok: 10 acknowledged, 10 read back, 0 lost, 0 stale, 0 phantom, 0 of 0 unknown present",
-        "2 of 3 rounds judged, no write lost.",
+        "2 of 3 rounds checked, no write lost.",
     ]
 
 

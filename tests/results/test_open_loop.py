@@ -95,14 +95,10 @@ def test_the_table_shows_both_and_what_never_began():
     # under the percentiles they belong to
     assert lines[3].index("5.16") + 4 == lines[2].index(" 110") + 4
     text = " ".join(line.strip() for line in lines)
-    assert (
-        "write-10u: 200 requests/s asked for, changed once, to 220 at the end; the longest that one began late" in text
-    )
-    assert "45 of 1,377 requests were due and never began" in text
-    assert (
-        "served after a redirect: 1,268 requests; of their times, the redirects took 0.45 ms (median), at most" in text
-    )
-    assert "with a rate, times run from when each request was due" in lines[-1]
+    assert "write-10u: 200 requests/s target, changed once, to 220 at the end; max send delay" in text
+    assert "45 of 1,377 requests were scheduled but never sent" in text
+    assert "served after a redirect: 1,268 requests; redirects added 0.45 ms (median), max" in text
+    assert "with --rate, latency counts from a request's scheduled time" in lines[-1]
     assert max(len(line) for line in lines) <= 100
     assert text.count("uncorrected") == 2
     assert "read-10u: " not in text.split("elections:")[0], "a closed loop needs no note"
@@ -111,6 +107,6 @@ def test_the_table_shows_both_and_what_never_began():
 def test_a_schedule_that_was_kept_needs_no_warning():
     kept = result_samples.outcome(uncorrected=ACTUAL, not_started=0, schedule_lag_s=0.004, redirected=1)
     text = results_table([open_loop(outcome=kept, rate_changes=())])
-    assert "200 requests/s asked for; the longest that one began late: 4.00 ms" in text
-    assert "never began" not in text
+    assert "200 requests/s target; max send delay: 4.00 ms" in text
+    assert "never sent" not in text
     assert "after a redirect: 1 request\n" in text

@@ -17,7 +17,7 @@ from confman_tui.results.tables.model import WIDTH
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 
-BOUND = GeneratorBound(12, "the load's thread used 97 % of a core", "--workers 1 or more, or fewer users")
+BOUND = GeneratorBound(12, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users")
 USE = GeneratorUse(
     gauges={"engine_cpu": Used(0.9512, 0.97), "hub_lag_ms": Used(1.25, 8.5), "in_flight": Used(9.5, 10)},
     worker_cpu={"worker-1": Used(0.5, 0.75)},
@@ -55,7 +55,7 @@ def test_the_timeline_has_a_row_a_second_of_it(tmp_path):
     assert [second[name] for name in names] == ["", "", "1.200", "", "", "1.50", ""]
     assert [third[name] for name in names] == [""] * 7
     assert [first[f"cpu 127.0.0.1:{port}"] for port in (6100, 6200, 6300)] == ["0.300", "", ""]
-    assert first["marks"] == "generator-bound: the load's thread used 97 % of a core"
+    assert first["marks"] == "generator-bound: the load thread used 97 % of a core"
     assert None not in first
 
 
@@ -67,8 +67,8 @@ def test_the_table_says_whose_limit_it_was_and_what_to_do():
     assert below[3] == "  generator-bound"
     note = " ".join(line.strip() for line in lines)
     assert (
-        "write-10u: generator-bound for 12 s, not the cluster's limit: the load's thread used 97 % of a core; "
-        "try --workers 1 or more, or fewer users"
+        "write-10u: generator-bound for 12 s, not the cluster's limit: the load thread used 97 % of a core; try "
+        "--workers 1 or more, or fewer users"
     ) in note
     assert "write-1u: generator-bound" not in note
     assert max(map(len, lines)) <= WIDTH
@@ -113,7 +113,7 @@ def test_a_damaged_one_is_refused_in_a_sentence(change, tmp_path):
     save_result(result_samples.result(generator=USE), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     path = tmp_path / "small-write-10u_summary.json"
     path.write_text(json.dumps({**json.loads(path.read_text()), **change}))
-    with pytest.raises(ResultsError, match=r"left out|holds wrong values"):
+    with pytest.raises(ResultsError, match=r"left out|contains invalid values"):
         read_summary(path)
 
 

@@ -34,7 +34,7 @@ def test_the_table_of_a_series_of_users():
 
 def test_a_missing_knee_is_stated():
     growing = result_samples.user_series({1: 100, 10: 990, 20: 1950})
-    assert verdict_of(growing) == ["no knee: throughput grows on with the users"]
+    assert verdict_of(growing) == ["no knee: throughput keeps growing with users"]
 
 
 def test_two_points_have_no_knee_and_the_reason_is_stated():
@@ -48,7 +48,7 @@ def test_two_points_have_no_knee_and_the_reason_is_stated():
 
 def test_steps_that_the_generator_limited_make_no_knee():
     series = result_samples.user_series({1: 100, 10: 990, 20: 1000, 50: 1010})
-    bound = GeneratorBound(4, "the load's thread used 97 % of a core", "fewer users")
+    bound = GeneratorBound(4, "the load thread used 97 % of a core", "fewer users")
     points = [
         point if point.value < 20 else replace(point, results=(replace(point.results[0], generator_bound=bound),))
         for point in series.points
@@ -91,11 +91,11 @@ def test_the_table_of_a_sweep_shows_the_slopes():
     assert line is not None
     assert [line.slope, line.start] == pytest.approx([0.6, 2.0], abs=1e-2)
     text = series_table(series)
-    assert "read-1u, ms per 1,000 entries: p50 +0.600 ± 0.000, p99 +1.800 ± 0.000" in text
-    assert "write-1u, ms per 1,000 entries: p50 +0.000 ± 0.000 (within the noise)" in text
+    assert "read-1u, ms per 1,000 keys: p50 +0.600 ± 0.000, p99 +1.800 ± 0.000" in text
+    assert "write-1u, ms per 1,000 keys: p50 +0.000 ± 0.000 (within the noise)" in text
     assert text.index("10,000") < text.index("\nwrite-1u\n")
     assert verdict_of(result_samples.sweep((1000, 4000)))[0] == (
-        "read-1u, ms per 1,000 entries: p50 +0.600, p99 +1.800 (of 2 steps: noise not known)"
+        "read-1u, ms per 1,000 keys: p50 +0.600, p99 +1.800 (of 2 steps: noise not known)"
     )
     assert slope_of(result_samples.sweep((100,)), "read-1u") is None
     assert series_document(series)["knee"] is None
@@ -110,9 +110,9 @@ def test_a_step_that_ran_at_another_size_is_marked():
     read, write = series.points[1].results
     cut = _with_size(replace(write, entries_before=3590), 4000)
     text = series_table(replace(series, points=(series.points[0], SeriesPoint(4000, (read, cut)))))
-    assert "write-1u, 4,000 entries: ran with 3,590 entries, not 4,000: others removed some meanwhile" in text
+    assert "write-1u, 4,000 keys: ran with 3,590 keys, not 4,000: others removed some meanwhile" in text
     assert _with_size(replace(read, entries_before=4500), 4000).note == (
-        "ran with 4,500 entries, not 4,000: others wrote meanwhile"
+        "ran with 4,500 keys, not 4,000: others wrote meanwhile"
     )
     assert _with_size(replace(read, entries_before=4003), 4000).note == "", "the probe's own"
 
@@ -190,7 +190,7 @@ def test_a_folder_that_can_not_be_written_is_reported(tmp_path):
         (SeriesKind.PAYLOAD, 1536, "1.5 KB"),
         (SeriesKind.PAYLOAD, 1_048_576, "1 MB"),
         (SeriesKind.ENTRIES, 1, "1 entry"),
-        (SeriesKind.ENTRIES, 10_000, "10,000 entries"),
+        (SeriesKind.ENTRIES, 10_000, "10,000 keys"),
     ],
 )
 def test_values_in_words(kind, value, words):

@@ -53,15 +53,15 @@ def line(event, *known):
         (FactObserved(Fact(FactKind.LEADER_SERVING, 100.0, NODES[1], 7)), ":6200 leads, term 7"),
         (FactObserved(Fact(FactKind.SPLIT_CLAIM, 100.0, None, 7)), "two nodes claim to lead, term 7"),
         (FaultCaused(Fault(FaultKind.ISOLATE, NODES[0], 100.0, "drill")), "isolate :6100 (drill)"),
-        (ScenarioStarted("read-1u", 100.0, 1, 15.0, 1234, 1024), "read-1u started: 1 user, 15 s, 1,234 entries"),
+        (ScenarioStarted("read-1u", 100.0, 1, 15.0, 1234, 1024), "read-1u started: 1 user, 15 s, 1,234 keys"),
         (
             ScenarioStarted(
                 "drill", 100.0, 10, None, 100, 1024, 500.0, 2.0, run=2, runs=3, step="step 1 of 2", reads=Reads.LEADER
             ),
-            "drill started: 10 users, 500/s, until stopped, 100 entries, reads from the leader, step 1 of 2, "
-            "run 2 of 3, after 2 s of warm-up",
+            "drill started: 10 users, 500/s, until stopped, 100 keys, reads from the leader, step 1 of 2, run 2 of 3, "
+            "after 2 s of warm-up",
         ),
-        (RunDeferred(("read-1u",), 100.0), "read-1u starts when the data is there"),
+        (RunDeferred(("read-1u",), 100.0), "read-1u starts after seeding"),
         (DeferredRunDropped(("read-1u", "read-10u"), 100.0, "stopped"), "2 scenarios will not start: stopped"),
         (RateChanged("read-1u", 100.0, 550.0, 500.0), "rate 550/s, was 500/s"),
         (
@@ -80,7 +80,7 @@ def line(event, *known):
         ),
         (
             LateWritesFound("drill", 1.0, (BrokenKey("n/a", Breach.LATE_PHANTOM), BrokenKey("n/b", Breach.PHANTOM))),
-            "drill: 2 refused writes are there after all, late: n/a and 1 more",
+            "drill: 2 refused writes are present, applied late: n/a and 1 more",
         ),
         (VerificationEnded("drill", Verification()), "drill not verified: no acknowledged write to check"),
     ],
@@ -99,7 +99,7 @@ def test_a_result_states_the_reasons_against_its_figures():
     bound = GeneratorBound(5, "no core was free", "fewer users")
     ended = line(ScenarioEnded(result_samples.result(outcome=outcome, generator_bound=bound, note="INVALID: lost")))
     assert ended.text.startswith("write-10u marked (generator-bound): 88.0 req/s, p99 110 ms, 4 of 100 requests failed")
-    assert ended.text.endswith(" · 45 never began · INVALID: lost")
+    assert ended.text.endswith(" · 45 never sent · INVALID: lost")
     assert ended.level is Level.WARNING
 
 
@@ -143,18 +143,18 @@ def test_an_election_without_an_injected_fault_states_its_cause():
 def test_a_return_has_a_line_for_its_steps_and_one_for_what_it_cost():
     found = result_samples.node_return()
     steps = line(ReturnMeasured(replace(found, over=False)))
-    assert steps.text == "return of :6100: answers after 0.02 s, follows after 0.05 s, caught up after 0.11 s"
+    assert steps.text == "recovery of :6100: answers after 0.02 s, follows after 0.05 s, caught up after 0.11 s"
     assert steps.at == found.at + 0.11
     cost = "writes at 62 % for 1.4 s, 3 writes failed, leader lost again after 0.31 s"
-    assert line(ReturnMeasured(found)).text == f"return of :6100: {cost}"
+    assert line(ReturnMeasured(found)).text == f"recovery of :6100: {cost}"
     free = replace(found, dip_s=0.0, writes_failed=0, election_s=None)
     assert line_of(ReturnMeasured(free), port, (), 160.0) is None
     away = line(ReturnMeasured(replace(found, over=False, follows_s=None, caught_up_s=None)))
-    assert (away.text, away.level) == ("return of :6100: answers after 0.02 s, does not follow", Level.WARNING)
+    assert (away.text, away.level) == ("recovery of :6100: answers after 0.02 s, does not follow", Level.WARNING)
 
 
 def test_a_verification_names_the_nodes_that_it_leaves_out():
-    note = "judged without :6300 (not ready for 30 s)"
+    note = "checked without :6300 (not ready for 30 s)"
     verified = replace(VERIFIED, note=note, without=(UnreadNode(NODES[2], "not ready for 30 s"),))
     said = line(VerificationEnded("drill", verified))
     assert said.text == f"drill verified: 0 lost, 690 writes read back, 640 acknowledged; {note}"
@@ -167,10 +167,10 @@ def test_a_verification_names_the_nodes_that_it_leaves_out():
 def test_a_round_says_when_its_node_was_back_or_why_not():
     fault = Fault(FaultKind.PAUSE, NODES[0], 150.3)
     ended = DrillRound(1, 3, fault, True, "", measured(), return_s=33.1)
-    assert line(DrillRoundEnded(ended)).text == "drill round 1 of 3: 1.62 s without writes, back after 33.1 s"
+    assert line(DrillRoundEnded(ended)).text == "drill round 1 of 3: 1.62 s write downtime, back after 33.1 s"
     why = "did not come back: not ready for 30 s"
     said = line(DrillRoundEnded(replace(ended, return_s=None, no_return=why)))
-    assert said.text == f"drill round 1 of 3: 1.62 s without writes; :6100 {why}"
+    assert said.text == f"drill round 1 of 3: 1.62 s write downtime; :6100 {why}"
     assert said.level is Level.WARNING
     skipped = DrillRound(2, 3, None, False, "no steady state within 45 s", None)
-    assert line(DrillRoundEnded(skipped)).text == "drill round 2 of 3 not judged: no steady state within 45 s"
+    assert line(DrillRoundEnded(skipped)).text == "drill round 2 of 3 inconclusive: no steady state within 45 s"

@@ -20,7 +20,7 @@ LOST = result_samples.result(verification=replace(KEPT, lost=1))
 INVALID = result_samples.result(verification=None, outcome=result_samples.outcome(invalid="worker-1 ended by signal 9"))
 FAILED = result_samples.result(verification=None, outcome=result_samples.outcome(requests=4, failures=4))
 LIMITED = result_samples.result(
-    verification=KEPT, generator_bound=GeneratorBound(3, "the load's thread used 97 % of a core", "--workers 1 or more")
+    verification=KEPT, generator_bound=GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more")
 )
 
 
@@ -66,8 +66,8 @@ def test_the_order_holds_each_code_once_and_the_worst_first():
     [
         (STOPPED, 11),
         (Verification(acknowledged=9, unread=9, note="no node was left to read from after 0 of 9 writes"), 11),
-        (Verification(unknown=5, checked=5, note="nothing to judge: no write was acknowledged"), 11),
-        (Verification(note="nothing to judge: no write was booked"), 0),
+        (Verification(unknown=5, checked=5, note="nothing to check: no write was acknowledged"), 11),
+        (Verification(note="nothing to check: no write was recorded"), 0),
         (Verification(acknowledged=9, asked=False, note="not verified (--verify off)"), 0),
         (replace(KEPT, acknowledged=5000), 0),
         (replace(STOPPED, lost=3), 5),
@@ -93,8 +93,8 @@ def test_all_reasons_are_printed_once_the_deciding_one_first():
     reasons.take(DrillEnded((), None, "broken", (ExitReason(4, "drill: the limit was broken"),)))
     assert reasons.lines() == [
         "exit code 12: small-x_summary.json can't be written: the disk is full",
-        "also (by itself exit code 11): write-10u: acknowledged writes could not be judged: "
-        "stopped after 80 of 12,339 writes",
+        "also (by itself exit code 11): write-10u: acknowledged writes could not be checked: stopped after 80 of "
+        "12,339 writes",
         "also (by itself exit code 4): drill: the limit was broken",
         "also (by itself exit code 1): write-10u: no request succeeded",
     ]

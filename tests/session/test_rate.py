@@ -33,7 +33,7 @@ async def test_the_rate_changes_while_it_runs_and_all_of_them_say_so(tmp_path):
             await session.open()
             changes.change_rate(session, 1.1)
             assert [notice.level for notice in recorded.of(NoticeGiven)] == [Level.WARNING]
-            assert recorded.of(NoticeGiven)[0].text == "no run with a rate goes on, so there is none to change"
+            assert recorded.of(NoticeGiven)[0].text == "no fixed-rate run is in progress"
             series = asyncio.create_task(run_series(session, ["read-1u"]))
             await recorded.until(lambda: bool(recorded.of(SampleRecorded)))
             # up and down again is where it was, to the digit
@@ -76,7 +76,7 @@ async def test_the_rate_stops_at_its_limits(tmp_path):
             series = asyncio.create_task(run_series(session, ["read-1u"]))
             await recorded.until(lambda: bool(recorded.of(ScenarioStarted)))
             changes.change_rate(session, 1 / 1.1)
-            assert recorded.of(NoticeGiven)[-1].text == "0.5 requests/s is as far as the rate goes"
+            assert recorded.of(NoticeGiven)[-1].text == "0.5 requests/s is the limit of --rate"
             session.stop()
             await series
             # a closed loop has none
@@ -84,7 +84,7 @@ async def test_the_rate_stops_at_its_limits(tmp_path):
             series = asyncio.create_task(run_series(session, ["read-1u"]))
             await recorded.until(lambda: len(recorded.of(ScenarioStarted)) == 2)
             changes.change_rate(session, 1.1)
-            assert recorded.of(NoticeGiven)[-1].text == "no run with a rate goes on, so there is none to change"
+            assert recorded.of(NoticeGiven)[-1].text == "no fixed-rate run is in progress"
             session.stop()
             await series
         finally:

@@ -171,7 +171,7 @@ def test_a_run_whose_verification_is_stopped_is_not_judged(home):
     assert reasons.code == EXIT_UNJUDGED
     summary = json.loads((home / "results" / "small-write-1u_summary.json").read_text())
     assert (summary["verification"]["judged"], summary["verification"]["passed"]) == (False, False)
-    assert "NOT JUDGED" in results_only(home / "results")
+    assert "INCONCLUSIVE" in results_only(home / "results")
 
 
 @pytest.mark.heavy
@@ -223,7 +223,7 @@ def test_much_data_is_seeded_only_after_a_yes(home, server, monkeypatch):
         session.run_scenarios(["write-1u"])
         seen += until(events, phase(Phase.IDLE))
         asked, again = [one for one in seen if isinstance(one, ConfirmationNeeded)]
-        assert str(asked.volume) == str(again.volume) == "100 entries of 1 KB, 100 KB on each node"
+        assert str(asked.volume) == str(again.volume) == "100 keys of 1 KB, 100 KB on each node"
         assert not any(map(phase(Phase.SEEDING), seen))
         session.seed_after_all(asked.volume)
         until(events, lambda event: isinstance(event, ScenarioEnded))

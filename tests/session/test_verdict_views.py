@@ -23,7 +23,7 @@ from tests.support.verdict_views import said_by_all
 
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 GOOD = result_samples.result(verification=KEPT)
-BOUND = GeneratorBound(3, "the load's thread used 97 % of a core", "--workers 1 or more")
+BOUND = GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more")
 BROKEN = ThresholdResult("write.p(99)<50ms", ThresholdState.BROKEN, Unit.MICROSECONDS, 50_000, 110_400)
 UNEXPLAINED = ReadsVerdict(reads=711, registers=3, linearizable=False, enough=True)
 ENDS: dict[str, tuple[int, ScenarioResult]] = {
@@ -36,9 +36,9 @@ ENDS: dict[str, tuple[int, ScenarioResult]] = {
     "failed: figures invalid": (7, replace(GOOD, outcome=replace(GOOD.outcome, invalid="worker-1 ended by signal 9"))),
     "failed: threshold broken": (9, replace(GOOD, thresholds=(BROKEN,))),
     "failed: reads unexplained": (10, replace(GOOD, reads_verdict=UNEXPLAINED, strict_reads=True)),
-    "not judged: writes not judged": (11, replace(GOOD, verification=Verification(acknowledged=9, unread=9))),
+    "inconclusive: writes not verified": (11, replace(GOOD, verification=Verification(acknowledged=9, unread=9))),
     "failed: files not written": (12, replace(GOOD, troubles=(ExitReason(EXIT_UNWRITTEN, "the disk is full"),))),
-    "not judged: interrupted": (130, replace(GOOD, troubles=(INTERRUPTED,))),
+    "inconclusive: interrupted": (130, replace(GOOD, troubles=(INTERRUPTED,))),
 }
 NO_RUN = {2, 3, 8, 13, 70}
 """Exit codes that say nothing of a single run."""

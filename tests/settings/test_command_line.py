@@ -61,7 +61,7 @@ def test_a_flag_with_a_usual_value_may_stand_alone():
         (["--dur", "5"], "did you mean --duration?"),
         (["--scen=all"], "did you mean --scenario?"),
         (["--Users", "5"], "did you mean --users?"),
-        (["-x"], "unknown flag -x; confman-tui --help lists what there is"),
+        (["-x"], "unknown flag -x; confman-tui --help lists the flags"),
         (["-demo"], "unknown flag -demo; did you mean --demo?"),
         (["dril"], "did you mean drill?"),
         (
@@ -78,13 +78,13 @@ def test_a_flag_with_a_usual_value_may_stand_alone():
         (["--json=maybe"], "--json takes no value but yes or no"),
         (
             ["demo", "--rounds", "3"],
-            "--rounds does not go with confman-tui demo; it belongs to confman-tui and confman-tui drill",
+            "--rounds can't be used with confman-tui demo; it belongs to confman-tui and confman-tui drill",
         ),
-        (["drill", "--scenario", "all"], "--scenario does not go with confman-tui drill; it belongs to confman-tui"),
-        (["demo", "--users", "3"], "--users does not go with confman-tui demo"),
+        (["drill", "--scenario", "all"], "--scenario can't be used with confman-tui drill; it belongs to confman-tui"),
+        (["demo", "--users", "3"], "--users can't be used with confman-tui demo"),
         (
             ["clean", "--demo"],
-            "--demo does not go with confman-tui clean; it belongs to confman-tui and confman-tui drill",
+            "--demo can't be used with confman-tui clean; it belongs to confman-tui and confman-tui drill",
         ),
     ],
 )

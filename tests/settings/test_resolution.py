@@ -214,7 +214,7 @@ def test_a_wrong_file_names_file_key_and_what_is_allowed(tmp_path, text, message
 
 def test_files_that_cannot_be_read(tmp_path):
     assert _bench(file=tmp_path / "missing.toml").settings == _bench().settings
-    with pytest.raises(UsageError, match="is not an ordinary file"):
+    with pytest.raises(UsageError, match="is not a regular file"):
         _bench(file=tmp_path)
     (tmp_path / "latin.toml").write_bytes(b"theme = '\xe9'")
     with pytest.raises(UsageError, match="UTF-8"):
@@ -253,14 +253,14 @@ def test_wrong_values_name_the_flag_or_the_variable():
 @pytest.mark.parametrize(
     ("command", "flags", "message"),
     [
-        ("bench", {"demo": True, "nodes": "http://a:1"}, "--demo starts a cluster of its own"),
+        ("bench", {"demo": True, "nodes": "http://a:1"}, "--demo starts its own cluster"),
         ("bench", {"demo": True, "host": "http://a:1"}, "--host can't be given with it"),
         ("bench", {"json": True}, "--json needs --headless"),
         ("bench", {"scenario": ["read-1u"]}, "--scenario needs --headless"),
         ("bench", {"results-only": True, "demo": True}, "leave --demo out"),
         ("bench", {"headless": True, "demo-nodes": "5"}, "--demo-nodes needs --demo"),
         ("bench", {"demo": True, "demo-nodes": "3", "demo-ports": "7001,7002"}, "2 ports, but there are 3"),
-        ("bench", {"headless": True, "rounds": "3"}, "--rounds is for drills: the drill command, or the screen"),
+        ("bench", {"headless": True, "rounds": "3"}, "--rounds is for drills: the drill command, or the TUI"),
         ("bench", {"restart-cmd": "x {port}"}, "--restart-cmd needs --allow-faults"),
         ("bench", {"users": "1,10", "payload": "1KB,2KB"}, "--users and --payload both name several values"),
         ("bench", {"users": "1,10", "rate": "50"}, "--users names several values and --rate a rate"),

@@ -22,10 +22,10 @@ def test_no_tier_comes_near_the_bound_by_itself():
 @pytest.mark.parametrize(
     ("line", "size"),
     [
-        ("--headless --tier xlarge --payload 1MB", "10,000 entries of 1 MB, 9.8 GB on each node"),
-        ("--headless --tier xlarge --payload 1KB,1MB --scenario read-1u", "10,000 entries of 1 MB, 9.8 GB"),
-        ("drill --demo --tier xlarge --payload 300KB", "10,000 entries of 300 KB, 2.9 GB"),
-        ("sweep --entries 100,50000 --payload 1MB", "50,000 entries of 1 MB, 48.8 GB"),
+        ("--headless --tier xlarge --payload 1MB", "10,000 keys of 1 MB, 9.8 GB on each node"),
+        ("--headless --tier xlarge --payload 1KB,1MB --scenario read-1u", "10,000 keys of 1 MB, 9.8 GB"),
+        ("drill --demo --tier xlarge --payload 300KB", "10,000 keys of 300 KB, 2.9 GB"),
+        ("sweep --entries 100,50000 --payload 1MB", "50,000 keys of 1 MB, 48.8 GB"),
     ],
 )
 def test_more_than_the_bound_has_to_be_confirmed(line, size):

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 DISTURBED = (
-    " not judged: too few writes",
-    " not judged: the leader was lost before the fault",
+    " inconclusive: too few writes",
+    " inconclusive: the leader was lost before the fault",
     "no node leads, so there is no leader to kill",
 )
 """What a drill says of a machine that other programs keep so busy that a round of it proves nothing."""
@@ -24,4 +24,4 @@ def undisturbed(drill: Callable[[Path], str], home: Path) -> Path:
         said = drill(folder)
         if not any(words in said for words in DISTURBED):
             return folder
-    pytest.fail(f"other programs keep the machine so busy that none of {DRILLS} drills could be judged")
+    pytest.fail(f"other programs keep the machine so busy that none of {DRILLS} drills could be checked")

@@ -103,7 +103,7 @@ def steps(node: str, changes: list[tuple[float, Any]], start: float, end: float,
         while waiting and waiting[0][0] <= at + 1e-9:
             current = waiting.pop(0)[1]
         if current is None:
-            yield Poll(node, EPOCH + at, EPOCH + at + 0.39, PollKind.TIMEOUT, detail="no answer in time")
+            yield Poll(node, EPOCH + at, EPOCH + at + 0.39, PollKind.TIMEOUT, detail="timed out")
         elif isinstance(current, str):
             kind = PollKind.REFUSED if current == "ConnectError" else PollKind.RESET
             yield Poll(node, EPOCH + at, EPOCH + at + 0.002, kind, detail=current)

@@ -232,7 +232,7 @@ def saturated_run(base: float) -> Iterator[tuple[float, Event]]:
     begun = base + 4
     yield begun, PhaseChanged(Phase.RUNNING, begun)
     yield begun, ScenarioStarted("read-10u", begun, 10, 15.0, 100, 1024)
-    reason, advice = "the load's thread used 97 % of a core", "--workers 1 or more, or fewer users"
+    reason, advice = "the load thread used 97 % of a core", "--workers 1 or more, or fewer users"
     for second in range(1, 9):
         at = begun + second
         cpu = {node: 0.21 + 0.17 * index for index, node in enumerate(NODES)}
@@ -262,7 +262,7 @@ def drill(at: float, rounds: int) -> list[Event]:
         done.append(DrillRound(number, rounds + 1, fault, True, "", election(fault, at), graph, back.total_s, "", back))
     done.append(DrillRound(rounds + 1, rounds + 1, None, False, "too few writes", None))
     verification = Verification(acknowledged=4100, checked=4100, unknown=12, recovered=4)
-    verdict = f"{rounds} rounds: longest without writes 1.62 s, 0 lost"
+    verdict = f"{rounds} rounds: max write downtime 1.62 s, 0 lost"
     return [*(DrillRoundEnded(ended) for ended in done), DrillEnded(tuple(done), verification, verdict)]
 
 

@@ -56,7 +56,7 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size, tmp
         assert text.count("█") > 20, "the area of its requests"
         assert "✓ write-10u passed" in text
         assert ("0 of 3,088 acknowledged writes lost" if size[0] >= 200 else "0 lost") in text
-        assert "1.62 s without writes" in text or size == (60, 20)
+        assert "1.62 s write downtime" in text or size == (60, 20)
         assert "p99 120" in text
         axis = board.app.window.axis(board.clock.now)
         assert START + 40 < axis.start < START + 46
@@ -67,7 +67,7 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size, tmp
 async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
-        said = "✓ write-10u passed · 205.9 req/s · p99 120 ms · 12 failed · 1 election · 1.62 s without writes · 0 lost"
+        said = "✓ write-10u passed · 205.9 req/s · p99 120 ms · 12 failed · 1 election · 1.62 s write downtime · 0 lost"
         assert board.lines()[2].strip().startswith(said), "below the header"
         assert "h runs, report, compare" in board.lines()[-1]
 
@@ -80,7 +80,7 @@ async def test_a_late_phantom_changes_the_verdict_the_row_and_the_exit_code(tmp_
         await board.emit(LateWritesFound("write-10u", board.clock.now, (late,)))
         text = board.text()
         assert "✗ write-10u failed (1 refused write present)" in text
-        assert "1 refused write is there after all, late: bench-small-000/key-a" in board.app.state.log.lines[-1].text
+        assert "1 refused write is present, applied late: bench-small-000/key-a" in board.app.state.log.lines[-1].text
         assert board.app.state.exit_code == EXIT_LOST
 
 
@@ -156,7 +156,7 @@ def test_a_held_view_keeps_the_run_while_another_begins():
 async def test_a_drills_verdict_is_its_own(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.play(screen_story.election_run(START))
-        over = DrillEnded((), Verification(acknowledged=10, checked=10), "5 of 5 rounds judged")
+        over = DrillEnded((), Verification(acknowledged=10, checked=10), "5 of 5 rounds checked")
         await board.emit(
             ScenarioStarted("drill", START + 46, 10, None, 100, 1024),
             ended("drill"),
@@ -164,7 +164,7 @@ async def test_a_drills_verdict_is_its_own(tmp_path):
             PhaseChanged(Phase.IDLE, END),
         )
         await board.press("escape")
-        assert "✓ drill passed · 0 of 0 rounds judged · 0 of 10 acknowledged writes lost" in board.text()
+        assert "✓ drill passed · 0 of 0 rounds checked · 0 of 10 acknowledged writes lost" in board.text()
         await board.pilot.resize_terminal(200, 50)
         await board.drawn()
         assert "█ drill" in board.text(), "the histogram of a large screen holds it too"

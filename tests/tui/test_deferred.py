@@ -13,7 +13,7 @@ async def test_a_key_for_a_run_is_kept_until_the_data_is_there(tmp_path):
         assert board.asked("run_scenarios") == [("run_scenarios", ("write-10u",))]
         assert board.app.state.waiting == (), "the session says whether it is kept"
         await board.emit(RunDeferred(("write-10u",), board.clock.now))
-        assert board.toasts() == ["write-10u starts when the data is there; F9 forgets it."]
+        assert board.toasts() == ["write-10u starts after seeding; F9 forgets it."]
         row = board.app.state.rows["write-10u"]
         assert [row.status] == [RowStatus.QUEUED]
         assert "next: write-10u " in board.text()

@@ -151,7 +151,7 @@ async def test_a_picture_and_a_copy_are_taken_of_a_dialog(tmp_path):
             await drawn(board)
             board.app.clear_notifications()
             await board.press("f2")
-            assert board.toasts()[-1].startswith("Picture saved"), opened.__name__
+            assert board.toasts()[-1].startswith("Screenshot saved"), opened.__name__
             await board.press("c")
             last = [item.content for item in board.app.screen.query(Static) if str(item.content).strip()][-1]
             assert str(last).splitlines()[-1].strip() in board.app.clipboard, "what is out of sight too"
@@ -168,7 +168,7 @@ async def test_a_letter_in_a_field_is_text_and_f2_still_takes_a_picture(tmp_path
         await board.press("u", "c")
         assert board.app.screen.query_one("#users", Input).value == "c"
         await board.press("f2")
-        assert board.toasts()[-1].startswith("Picture saved")
+        assert board.toasts()[-1].startswith("Screenshot saved")
 
 
 @pytest.mark.heavy

@@ -71,10 +71,10 @@ def test_an_election_without_an_injected_fault_shows_its_cause():
     why = "the old leader answered all 12 polls of the 3 s before, the slowest after 2 ms"
     spurious = replace(measured(), fault=None, cause=ElectionCause.SPURIOUS, evidence=why)
     lines = [line.plain.strip() for line in election_card.card(spurious, NAMES, 60, LOOK)]
-    assert lines[0] == "spurious, :6100 → :6200, term 7 · 1.62 s without writes"
+    assert lines[0] == "spurious, :6100 → :6200, term 7 · 1.62 s write downtime"
     assert " ".join(lines[-2:]) == why
     words = election_card.text(spurious, NAMES)
-    assert words.startswith("spurious election, :6100 → :6200, term 7: 1.62 s without writes,")
+    assert words.startswith("spurious election, :6100 → :6200, term 7: 1.62 s write downtime,")
     assert words.endswith(f"; {why}")
     gone = replace(spurious, cause=ElectionCause.NODE_GONE)
     assert election_card.card(gone, NAMES, 60, LOOK)[0].plain.startswith(":6100 gone → :6200, term 7")
@@ -82,8 +82,8 @@ def test_an_election_without_an_injected_fault_shows_its_cause():
 
 def test_a_leader_that_was_lost_for_a_while_and_leads_on_is_no_election():
     stall = replace(measured(), fault=None, new_leader=NODES[0], term_after=6)
-    assert election_card.card(stall, NAMES, 60, LOOK)[0].plain.startswith(":6100 lost → leads on, term 6 · 1.62 s")
-    assert election_card.text(stall, NAMES).startswith(":6100 lost → leads on, term 6: 1.62 s without writes")
+    assert election_card.card(stall, NAMES, 60, LOOK)[0].plain.startswith(":6100 lost → still leader, term 6 · 1.62 s")
+    assert election_card.text(stall, NAMES).startswith(":6100 lost → still leader, term 6: 1.62 s write downtime")
 
 
 def test_no_line_of_a_card_is_wider_than_its_place():
@@ -109,7 +109,7 @@ def test_the_log_has_one_card_in_place_of_the_lines_that_repeat_it():
         "elected",
         ":6200 leads",
         "all agree on :6200",
-        "writes again",
+        "writes resumed",
         "down",
         "kill :6",
     ):
@@ -117,7 +117,7 @@ def test_the_log_has_one_card_in_place_of_the_lines_that_repeat_it():
     assert ":6100 leads, term 6" in texts, "the leader at the start is no step of it"
     about = [line.text for line in state.log.newest_first(Topic.CLUSTER)]
     assert any("lost as leader" in text for text in about), "the lines are there for who asks for them"
-    assert any(text.startswith("election after kill :6100 → :6200, term 7: 1.62 s without writes") for text in about)
+    assert any(text.startswith("election after kill :6100 → :6200, term 7: 1.62 s write downtime") for text in about)
     assert "kill :6100 (you)" in [line.text for line in state.log.newest_first(Topic.FAULTS)]
 
 

@@ -19,7 +19,7 @@ from tests.support import screen_story
 from tests.support.screen import open_screen
 from tests.support.waiting import until
 
-REASON, ADVICE = "the load's thread used 97 % of a core", "--workers 1 or more, or fewer users"
+REASON, ADVICE = "the load thread used 97 % of a core", "--workers 1 or more, or fewer users"
 BOUND = GeneratorBound(5, REASON, ADVICE)
 USE = GeneratorUse(
     {"engine_cpu": Used(0.951, 0.972), "screen_lag_ms": Used(1.5, 12.25), "oldest_in_flight_s": Used(0.5, 1.25)},
@@ -132,7 +132,7 @@ async def test_the_details_say_why_and_the_means(tmp_path):
         await board.pilot.pause()
         words = " ".join(board.text().split())
         for part in (
-            "for 5 s, not the cluster's limit", "cpu load's thread, % 95 97", "lag screen's loop, ms 1.50 12.2",
+            "for 5 s, not the cluster's limit", "cpu load thread, % 95 97", "event-loop lag, TUI, ms 1.50 12.2",
             "longest in flight, s 0.50 1.25", "cpu worker-1, % 50 75", "cpu :6100, % 25 50", "--workers 1 or more",
         ):  # fmt: skip
             assert part in words, part
@@ -148,7 +148,7 @@ async def test_the_details_of_a_run_that_goes_on_give_the_last_second(tmp_path):
         await until(lambda: "Generator, last second" in board.text(), "the dialog")
         words = " ".join(board.text().split())
         for part in (
-            "cpu load's thread, % 44", "cpu all cores, % 60", "lag screen's loop, ms 1.0", "in flight 7.0",
+            "cpu load thread, % 44", "cpu all cores, % 60", "event-loop lag, TUI, ms 1.0", "in flight 7.0",
             "longest in flight, s 1.25", "cpu worker-1, % 50", "cpu :6200, % 24",
         ):  # fmt: skip
             assert part in words, part
@@ -185,4 +185,4 @@ def slow_screen(monkeypatch):
 async def test_a_slow_screen_is_reported_but_does_not_limit_the_load(tmp_path, slow_screen):
     async with open_screen(tmp_path) as board:
         await board.emit(*started(board.clock.now), second(board.clock.now))
-        assert "generator ● ok, the screen is 300 ms late" in board.lines()[0]
+        assert "generator ● ok, TUI lag 300 ms" in board.lines()[0]

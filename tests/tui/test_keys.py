@@ -88,7 +88,7 @@ async def test_a_refused_key_names_the_running_activity(tmp_path):
         await running(board)
         await board.press("e")
         assert board.at_home()
-        assert board.toasts() == ["Not while this goes on: write-10u; s stops it."]
+        assert board.toasts() == ["Not while this is running: write-10u; s stops it."]
 
 
 @pytest.mark.heavy
@@ -258,8 +258,8 @@ async def test_e_starts_the_drill_and_v_shows_it(tmp_path):
         assert isinstance(board.app.screen, RoundsDialog), "the verdict opens by itself"
         await board.drawn()
         text = board.text()
-        assert "passed: 2 of 3 rounds judged, 1.62 s without writes" in text
-        assert "unjudged: too few writes" in text
+        assert "passed: 2 of 3 rounds checked, 1.62 s write downtime" in text
+        assert "inconclusive: too few writes" in text
         await board.press("escape", "v")
         assert isinstance(board.app.screen, RoundsDialog)
 
@@ -459,7 +459,7 @@ async def test_f2_saves_a_picture_and_says_where(tmp_path):
         pictures = list((tmp_path / "results").glob("screen-*.svg"))
         assert len(pictures) == 1
         assert pictures[0].read_text(encoding="utf-8").startswith("<svg")
-        assert board.toasts() == [f"Picture saved: {pictures[0]}"]
+        assert board.toasts() == [f"Screenshot saved: {pictures[0]}"]
 
 
 async def test_f2_says_when_the_picture_cannot_be_written(tmp_path):
@@ -467,7 +467,7 @@ async def test_f2_says_when_the_picture_cannot_be_written(tmp_path):
     target.write_text("", encoding="utf-8")
     async with open_screen(target) as board:
         await board.press("f2")
-        assert board.toasts()[0].startswith("The picture could not be written to")
+        assert board.toasts()[0].startswith("The screenshot could not be written to")
 
 
 async def test_x_removes_announced_leftovers(tmp_path):
@@ -743,7 +743,7 @@ async def test_waiting_for_a_leader_is_seen_and_can_be_stopped(tmp_path):
         assert "3/45 s" in board.text()
         assert "s stop" in board.lines()[-1]
         await board.press("e")
-        assert board.toasts() == ["Not while this goes on: waiting for a leader; s stops it."]
+        assert board.toasts() == ["Not while this is running: waiting for a leader; s stops it."]
         await board.press("s")
         assert board.asked("stop") == [("stop",)]
 
@@ -755,7 +755,7 @@ async def test_a_cards_tooltip_explains_the_state_and_keeps_the_error_as_text(tm
         await board.emit(ClusterChanged(wrong, 0.0))
         card = next(card for card in board.app.dashboard.query(NodeCard) if card.node == screen_story.NODES[1])
         assert str(card.tooltip) == (
-            f"{screen_story.NODES[1]}: wrong answer (it answers with values that can't be). says [red]term -1[/red]"
+            f"{screen_story.NODES[1]}: wrong answer (its status has invalid values). says [red]term -1[/red]"
         )
         await board.emit(ClusterChanged(screen_story.view(now), 0.0))
         assert str(card.tooltip) == f"{screen_story.NODES[1]}: follower (follows the serving leader)"
@@ -775,4 +775,4 @@ async def test_remapped_keys_are_the_ones_that_are_named(tmp_path):
         await board.emit(PhaseChanged(Phase.SEEDING, board.clock.now))
         assert "F9 stops it" in board.text()
         await board.press("e")
-        assert board.toasts() == ["Not while this goes on: seeding; F9 stops it."]
+        assert board.toasts() == ["Not while this is running: seeding; F9 stops it."]

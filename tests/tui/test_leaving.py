@@ -82,9 +82,9 @@ async def test_a_slow_end_is_visible_and_a_second_q_leaves_at_once(tmp_path):
         await board.press("q")
         await board.emit(PhaseChanged(Phase.CLEANING, board.clock.now))
         assert "leaving: cleaning up" in board.text()
-        assert "q leaves at once" in board.text()
+        assert "q quits at once" in board.text()
         await board.press("1")
-        assert board.toasts() == ["Leaving; q leaves at once."]
+        assert board.toasts() == ["Leaving; q quits at once."]
         await board.pilot.press("q")
         assert await left(board) == EXIT_OK
         assert board.app.stays_behind == "5 namespaces of tier small"
@@ -217,7 +217,7 @@ def test_a_defect_of_a_widget_is_reported_and_gives_70(tmp_path, monkeypatch, ca
     assert isinstance(app.crash, ZeroDivisionError)
     assert ("quit",) in session.calls
     said = capsys.readouterr().err
-    assert "confman-tui: a defect of the screen ended it: ZeroDivisionError: a [red]defect[/red] ␛[2J" in said
+    assert "confman-tui: internal error in the TUI: ZeroDivisionError: a [red]defect[/red] ␛[2J" in said
 
 
 def test_remaining_data_is_reported_after_the_end(tmp_path, monkeypatch, capsys):
@@ -245,6 +245,6 @@ async def test_reasons_noted_after_the_screen_closed_count_too(tmp_path, capsys)
         await board.press("q")
         await board.pilot.press("q")
         assert await left(board) == EXIT_OK
-        noted.add(EXIT_WORKERS, "write-10u: the figures are invalid")
+        noted.add(EXIT_WORKERS, "write-10u: the results are invalid")
         assert decide(board.app.state, noted) == EXIT_WORKERS
-    assert capsys.readouterr().err == "confman-tui: exit code 7: write-10u: the figures are invalid\n"
+    assert capsys.readouterr().err == "confman-tui: exit code 7: write-10u: the results are invalid\n"

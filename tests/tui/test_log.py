@@ -57,4 +57,4 @@ def test_text_from_a_server_is_made_safe_and_the_way_out_is_a_key():
     assert said.text == ":6100 is not recognised (␛[31m answered nonsense)"
     left = describe(LeftoversFound(("a", "b")), {}, (), 101.0)
     assert left is not None
-    assert left.text == "leftovers of an earlier run: 2 namespaces; 'remove leftovers' takes them away"
+    assert left.text == "leftovers of an earlier run: 2 namespaces; 'remove leftovers' deletes them"

@@ -63,10 +63,10 @@ async def test_the_rate_follows_the_keys(tmp_path):
 async def test_without_a_rate_the_keys_say_why(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("greater_than_sign")
-        assert board.toasts() == ["No run goes on whose rate could be changed; u sets a rate for the next ones."]
+        assert board.toasts() == ["No fixed-rate run is in progress; u sets a rate for the next ones."]
         await running(board, rate=None)
         await board.press("less_than_sign")
-        expected = "This run has no rate: its users wait for their answers. u sets a rate for the next runs."
+        expected = "This run has no rate: it is a closed loop. u sets a rate for the next runs."
         assert board.toasts()[-1] == expected
         assert board.asked("change_rate") == []
         assert "rate" not in board.lines()[-1]
@@ -134,7 +134,7 @@ async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path):
         await board.emit(
             ScenarioEnded(replace(done, outcome=outcome, rate=500.0, rate_changes=(RateChange(3.0, 550.0),)))
         )
-        assert any("45 never began" in line.text for line in board.app.state.log.lines)
+        assert any("45 never sent" in line.text for line in board.app.state.log.lines)
         board.app.show_details("write-10u")
         await board.pilot.pause()
         assert re.search(r"p99 +120 +12\.3 ", board.text()), "from when it was due, and from when it was sent"

@@ -124,21 +124,21 @@ async def test_n_asks_for_the_sizes_and_starts_the_sweep_where_it_can(tmp_path):
         await board.press("n")
         assert board.at_home()
         assert len(board.asked("sweep")) == 1
-        assert any("Not while this goes on" in toast for toast in board.toasts())
+        assert any("Not while this is running" in toast for toast in board.toasts())
 
 
 async def test_a_sweep_that_cannot_start_offers_a_key_that_puts_the_data_back(tmp_path):
     async with open_screen(tmp_path, keymap={"put_back": "z"}) as board:
         await board.emit(SweepRefused(5812, 100, 5000, board.clock.now), PhaseChanged(Phase.IDLE, board.clock.now))
         assert board.toasts() == [
-            "No sweep: the cluster holds 5,812 entries, 100 of them seeded, and 5,000 were the most asked for: z puts "
-            "the data back as seeded, n takes larger sizes."
+            "No sweep: the cluster holds 5,812 keys, 100 of them seeded, and 5,000 is the largest size requested: z "
+            "resets the data, n takes larger sizes."
         ]
         assert "no sweep: the cluster holds 5,812" in " ".join(line.plain for line in board.app.state.log.lines)
         await board.press("z")
         assert board.asked("put_back") == [("put_back",)]
         await board.emit(SweepRefused(5812, 5812, 5000, board.clock.now))
-        assert "puts the data back" not in board.toasts()[-1], "it would help nothing"
+        assert "resets the data" not in board.toasts()[-1], "it would help nothing"
 
 
 async def test_much_data_is_seeded_only_after_a_yes(tmp_path):
@@ -146,7 +146,7 @@ async def test_much_data_is_seeded_only_after_a_yes(tmp_path):
         volume = Volume(10_000, 1024**2)
         for key in ("n", "y"):
             await board.emit(ConfirmationNeeded(volume, board.clock.now))
-            assert "This writes 10,000 entries of 1 MB, 9.8 GB on each node." in board.text()
+            assert "This writes 10,000 keys of 1 MB, 9.8 GB on each node." in board.text()
             assert board.asked("seed_after_all") == []
             await board.press(key)
             assert board.at_home()
@@ -180,11 +180,11 @@ async def test_the_graphs_follow_a_series_that_goes_on(tmp_path):
         series = result_samples.user_series(USERS)
         await board.emit(SeriesStepEnded(replace(series, points=series.points[:1])))
         await board.press("g")
-        assert "1 of 4 steps are over" in board.text()
+        assert "1 of 4 steps done" in board.text()
         await board.emit(SeriesStepEnded(replace(series, points=series.points[:3])))
         board.app.screen.show()
         await board.pilot.pause()
-        assert "3 of 4 steps are over" in board.text()
+        assert "3 of 4 steps done" in board.text()
 
 
 async def test_a_dialog_that_is_open_is_not_covered_by_the_end_of_a_series(tmp_path):
@@ -203,7 +203,7 @@ async def test_a_sweep_is_shown_at_every_size(tmp_path, size):
         await board.emit(SeriesEnded(result_samples.sweep()))
         await board.drawn()
         assert isinstance(board.app.screen, SeriesDialog)
-        assert "read-1u, ms per 1,000 entries: p50 +0.600" in " ".join(
+        assert "read-1u, ms per 1,000 keys: p50 +0.600" in " ".join(
             board.app.screen.query_one("#verdict").content.plain.split()
         )
 

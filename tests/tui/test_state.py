@@ -58,8 +58,8 @@ def test_each_change_stands_once_in_the_log():
     assert len(texts) == len(set(texts))
     assert "kill :6100 (you)" in texts
     assert ":6200 leads, term 7" in texts
-    assert "writes again after 1.62 s without (10 were due meanwhile)" in texts
-    assert any(text.startswith("election after kill :6100 → :6200, term 7: 1.62 s without writes") for text in texts)
+    assert "writes resumed after 1.62 s of downtime (10 scheduled meanwhile)" in texts
+    assert any(text.startswith("election after kill :6100 → :6200, term 7: 1.62 s write downtime") for text in texts)
 
 
 def test_gauges_are_no_news_but_a_change_of_state_is():
@@ -128,11 +128,11 @@ def test_a_verification_that_was_stopped_is_no_pass_anywhere():
     stopped = Verification(acknowledged=12_339, checked=80, unread=12_259, note="stopped after 80 of 12,339 writes")
     apply(state, VerificationEnded("write-10u", stopped), T + 30)
     line = state.log.lines[-1]
-    assert (line.text, line.level) == ("write-10u NOT JUDGED: stopped after 80 of 12,339 writes", Level.WARNING)
+    assert (line.text, line.level) == ("write-10u INCONCLUSIVE: stopped after 80 of 12,339 writes", Level.WARNING)
     ended = replace(screen_story.result("write-10u", 10, T + 15, T + 29), verification=stopped)
     apply(state, ScenarioEnded(ended), T + 30)
     assert state.exit_code == EXIT_UNJUDGED
-    assert str(state.rows["write-10u"].verdict) == "not judged: writes not judged"
+    assert str(state.rows["write-10u"].verdict) == "inconclusive: writes not verified"
 
 
 def test_a_run_with_other_users_ends_in_the_row_of_its_scenario():

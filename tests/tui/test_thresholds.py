@@ -102,7 +102,7 @@ async def test_many_on_a_narrow_screen_show_the_broken_ones_and_count_the_others
 async def test_a_broken_threshold_is_reported_once_in_a_note_and_in_the_log(tmp_path):
     async with open_screen(tmp_path) as board:
         await running(board, SLOW, broken=(SLOW,))
-        words = "write-10u: threshold write.p(99)<50ms is broken: 61.2 ms"
+        words = "write-10u: threshold write.p(99)<50ms failed: 61.2 ms"
         assert board.toasts() == [words]
         assert [line.text for line in board.app.state.log.lines if "threshold" in line.text] == [words]
 
@@ -131,7 +131,7 @@ async def test_the_details_show_thresholds_during_and_after_the_run(tmp_path):
         await board.pilot.pause()
         text = " ".join(board.text().split())
         assert "Thresholds" in text
-        assert "✖ write.p(99)<50ms broken at 61.2 ms" in text
+        assert "✖ write.p(99)<50ms failed at 61.2 ms" in text
         assert "… write.p(99)[10s]<80ms not yet" in text
         result = replace(screen_story.result("write-10u", 10, START, START + 15), thresholds=(SLOW, UNKNOWN))
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, START + 16))

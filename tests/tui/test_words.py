@@ -55,7 +55,7 @@ async def test_the_offline_screen_lists_the_tried_addresses_and_the_next_steps(t
             PhaseChanged(Phase.OFFLINE, now, "Nothing answers at 127.0.0.1, ports 6100, 6200 and 6300."),
         )
         text = board.text()
-        assert "No cluster to work with" in text
+        assert "No cluster connected" in text
         assert "Nothing answers at 127.0.0.1, ports 6100, 6200 and 6300." in text
         assert "✕ :6300  refused · [Errno 111] Connection refused" in text
         for way in ("d  start the demo cluster", "r  try again", "q  quit"):
@@ -133,14 +133,14 @@ async def test_how_closely_the_cluster_is_watched_stands_at_the_top(tmp_path):
     async with open_screen(tmp_path, size=(160, 40)) as board:
         now = board.clock.now
         await board.emit(WatchModeChanged(False, now, "", WatchPace()))
-        assert "watch calm 250 ms" in board.text()
+        assert "polling every 250 ms" in board.text()
         await board.emit(WatchModeChanged(True, now, "a request failed: refused", WatchPace()))
-        assert "watch alert 50 ms" in board.text()
+        assert "polling every 50 ms" in board.text()
 
 
 async def test_writes_are_judged_by_acknowledgements_not_by_readiness(tmp_path):
     async with open_screen(tmp_path) as board:
-        assert "nothing writes now" in board.text()
+        assert "no write traffic" in board.text()
         now = board.clock.now
         await board.emit(screen_story.acknowledgements(now, 200))
         assert "● writes go through · 200/s" in board.text()
@@ -287,7 +287,7 @@ async def test_the_card_of_a_node_that_ended_by_itself_says_why_until_it_answers
     async with open_screen(tmp_path, size=size) as board:
         away = screen_story.NODES[1]
         down = screen_story.view(board.clock.now, states={1: NodeState.REFUSED}, detail="connection refused")
-        text = f"{away} has ended by itself"
+        text = f"{away} exited unexpectedly"
         notice = NoticeGiven(Level.ERROR, text, board.clock.now, node=away, word="data damaged")
         await board.emit(notice, ClusterChanged(down, 0.0, news=True))
         assert "data damaged" in board.text()

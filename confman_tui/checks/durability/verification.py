@@ -92,7 +92,7 @@ async def verify(
     begun = clock()
     counts, by_probe = ledger.outcomes(), ledger.outcomes(PROBE_NAMESPACE)[0]
     if mode == "off" or not len(ledger):
-        note = "not verified (--verify off)" if mode == "off" else "nothing to judge: no write was booked"
+        note = "not verified (--verify off)" if mode == "off" else "nothing to check: no write was recorded"
         configured = len(nodes) + len(without)
         return Verification(*counts, note=note, asked=mode != "off", by_probe=by_probe, nodes=configured)
     run = _ReadBack(
@@ -277,20 +277,17 @@ class _ReadBack:
         notes, reader = list[str](), self._reader
         names = short_names(self.counts.configured)
         if not found.acknowledged:
-            notes.append("nothing to judge: no write was acknowledged")
+            notes.append("nothing to check: no write was acknowledged")
         if reader.nodes and self._unread:
             notes.append(f"stopped after {found.checked:,} of {self.total:,} writes")
         left_out = [f"{names[one.node]} ({one.why})" for one in found.without if one.node not in reader.given_up]
         if left_out:
-            notes.append(f"{'judged without' if found.checked else 'not read:'} {' and '.join(left_out)}")
+            notes.append(f"{'checked without' if found.checked else 'not read:'} {' and '.join(left_out)}")
         if found.not_caught_up:
             notes.append(f"{found.not_caught_up:,} acknowledged writes differ there and had not caught up")
         notes += [f"{node} could not be read: {why}" for node, why in reader.given_up.items()]
         if not reader.nodes:
             notes.append(f"no node was left to read from after {found.checked:,} of {self.total:,} writes")
         elif found.checked and not found.majority_read:
-            notes.append(
-                f"{found.nodes_read} of {found.nodes} nodes were read, which is no majority: what the others hold "
-                "decides"
-            )
+            notes.append(f"{found.nodes_read} of {found.nodes} nodes were read, which is not a majority")
         return notes

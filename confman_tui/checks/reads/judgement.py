@@ -191,9 +191,9 @@ def _verdict(
     if not verdicts:
         notes.append("no register was read")
     if few:
-        notes.append(f"{few} of {len(verdicts)} registers had fewer than {least_reads} reads: too few to judge")
+        notes.append(f"{few} of {len(verdicts)} registers had fewer than {least_reads} reads: too few to check")
     if undecided := sum(verdict is None for verdict in verdicts) - few:
-        notes.append(f"the search for an order gave up on {undecided} of {len(verdicts)} registers")
+        notes.append(f"the linearizability search gave up on {undecided} of {len(verdicts)} registers")
     return ReadsVerdict(
         reads=len(reads) - refused,
         refused=refused,

@@ -22,8 +22,8 @@ class _Figures(Collector):
 
     def collect(self) -> Iterator[Metric]:
         watched, view = self._watched, self._watched.view
-        up = GaugeMetricFamily(f"{_PREFIX}_node_up", "Whether the node answers", labels=["node"])
-        leads = GaugeMetricFamily(f"{_PREFIX}_node_leads", "Whether the node leads", labels=["node"])
+        up = GaugeMetricFamily(f"{_PREFIX}_node_up", "Whether the node responds", labels=["node"])
+        leads = GaugeMetricFamily(f"{_PREFIX}_node_leads", "Whether the node is the leader", labels=["node"])
         for node, answers in watched.answers().items():
             up.add_metric([node], answers)
             leads.add_metric([node], view is not None and view.leader == node)
@@ -36,7 +36,7 @@ class _Figures(Collector):
             elections.add_metric([cause.value], count)
         yield elections
         without = watched.without_leader_s(self._clock())
-        yield CounterMetricFamily(f"{_PREFIX}_without_leader_seconds", "Time in which nobody led", without)
+        yield CounterMetricFamily(f"{_PREFIX}_without_leader_seconds", "Time without a leader", without)
         yield CounterMetricFamily(f"{_PREFIX}_requests", "Requests that the watch sent to the nodes", self._asked())
 
 

@@ -59,7 +59,7 @@ class ChildProcess(subprocess.Popen[bytes]):
         if code is None:
             return "it does not answer"
         if code >= 0:
-            return f"it ended by itself with code {code}"
+            return f"it exited with code {code}"
         try:
             return f"it was killed by {signal.Signals(-code).name}"
         except ValueError:

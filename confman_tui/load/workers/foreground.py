@@ -32,8 +32,8 @@ def run_worker(settings: Settings) -> int:
     host, port = settings.master
     if settings.worker_token is None:
         raise errors.UsageError(
-            f"a worker needs {worker_token.VARIABLE}: the master's line that invites workers has it, or it is set for "
-            "both"
+            f"a worker needs {worker_token.VARIABLE}: copy it from the join command that the master prints, or set it "
+            "on both"
         )
     nodes = parse_nodes(settings.nodes) if settings.nodes is not None else ()
     prepare()
@@ -43,7 +43,7 @@ def run_worker(settings: Settings) -> int:
     name = f"{socket.gethostname()}-{os.getpid()}"
     _say(f"confman-tui {__version__}: worker {name}; looking for the master at {host_port(host, port)}")
     if settings.insecure:
-        _say("--insecure: certificates of nodes are not checked, so anyone in between can read the API key")
+        _say("--insecure: certificates of nodes are not checked, so a man in the middle can read the API key")
     try:
         reason = work(
             WorkerOptions(

@@ -46,8 +46,8 @@ class Intake:
         self.turned_away += 1
         if self.turned_away == 1:
             self._master.report(
-                f"a connection to {self._master.address} without the workers' token was refused; "
-                "more of that is only counted"
+                f"a connection to {self._master.address} without the workers' token was refused; further ones are "
+                "only counted"
             )
 
     def has_joined(self, client_id: str) -> bool:
@@ -65,7 +65,7 @@ class Intake:
         self.dropped += 1
         if self.dropped == 1:
             self._master.report(
-                f"a message at {self._master.address} was dropped: {plain(why)}; more of that is only counted"
+                f"a message at {self._master.address} was dropped: {plain(why)}; further ones are only counted"
             )
 
     def expel(self, worker: WorkerRecord, why: str) -> None:
@@ -90,7 +90,7 @@ class Intake:
         worker.messages += 1
         try:
             if worker.floods:
-                raise Implausible("more messages than it has reason to")
+                raise Implausible("too many messages")
             return self._on_message(worker, msg)
         except Implausible as error:
             self.expel(worker, str(error))

@@ -73,7 +73,7 @@ def listen(environment: Any, host: str, port: int, token: str, taker: MessageTak
         # Locust ends the whole program when the port is taken, unless the error has a certain text
         taken = isinstance(error, SystemExit) or "in use" in str(error)
         reason = "the port is taken" if taken else str(error).removeprefix("Socket bind failure: ")
-    raise WorkerError(f"workers can't be listened for on {host}:{port}: {reason}")
+    raise WorkerError(f"can't listen for workers on {host}:{port}: {reason}")
 
 
 def in_order_of_users(client_ids: Iterable[str]) -> list[str]:

@@ -110,7 +110,7 @@ class Master:
                     raise WorkerError(f"{plan.local - local} of {plan.local} workers did not start within {limit:g} s")
                 away = self.intake.turned_away
                 raise WorkerError(
-                    f"{remote} of {plan.remote} workers from elsewhere joined at {self.address} within {limit:g} s"
+                    f"{remote} of {plan.remote} remote workers joined at {self.address} within {limit:g} s"
                     + (f"; {away} connections did not have the token" if away else "")
                 )
             on_wait(WaitProgress(local + min(remote, plan.remote), plan.size, self.address, left))
@@ -168,7 +168,7 @@ class Master:
             gevent.sleep(0.01)
         workers = self.ready()
         if not workers:
-            raise WorkerError("no worker is left to make the load")
+            raise WorkerError("no worker is left to generate load")
         self.runs += 1
         self.run = run
         for worker in workers:
@@ -219,7 +219,7 @@ class Master:
         """Report a problem with a worker that makes the figures of its run invalid."""
         if self.run is not None and worker.in_run:
             self.run.on_trouble(sentence)
-            sentence += "; the run goes on, but its figures are not those that were asked for"
+            sentence += "; the run continues with less load than requested"
         self.report(sentence)
 
     def report(self, sentence: str) -> None:
@@ -263,7 +263,7 @@ class Master:
             return
         node = self.runner.clients.get(worker.id)
         if node is not None and node.state == STATE_MISSING:
-            self.lose(worker, f"{worker.name} has missed its heartbeats and is given up")
+            self.lose(worker, f"{worker.name} has missed its heartbeats and was dropped")
         elif worker.in_run and not worker.late and worker.drained is None and at - worker.last_message_at > LATE_S:
             worker.late = True
             self.trouble(worker, f"{worker.name} is late: it has sent nothing for {at - worker.last_message_at:.1f} s")

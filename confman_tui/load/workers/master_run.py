@@ -151,7 +151,7 @@ class DistributedRun:
             case Pulse(oldest_s=oldest_s):
                 worker.pulse = message
                 if self._seconds is not None and oldest_s > self._seconds.totals.late_s:
-                    self._report_trouble("a request is without an answer")
+                    self._report_trouble("a request is stalled")
             case TroubleSeen(what=what):
                 self._report_trouble(plain(what, 80))
             case PlanTaken():
@@ -261,7 +261,7 @@ class DistributedRun:
                 master.lose(worker, f"{worker.name} did not take the plan within {PREPARE_S:g} s")
         self._raise_defect()
         if not self._workers:
-            raise WorkerError("no worker is left to make the load: " + "; ".join(self._troubles[:3]))
+            raise WorkerError("no worker is left to generate load: " + "; ".join(self._troubles[:3]))
 
     def _raise_defect(self) -> None:
         """Raise the error that occurred here, or the workers' if it broke all of them."""

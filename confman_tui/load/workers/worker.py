@@ -98,7 +98,7 @@ def work(options: WorkerOptions, say: Callable[[str], None] = lambda text: None)
         environment.runner = runner = joined
         reason = _serve(environment, runner, options)
         if again.is_set():
-            raise LeftAtOnceError("left at once: a signal came again")
+            raise LeftAtOnceError("left at once: second signal received")
         return reason
     finally:
         for watcher in signals:
@@ -118,7 +118,7 @@ def _serve(environment: Any, runner: LocustWorker, options: WorkerOptions) -> st
     run = runner.run
     if run is not None and runner.over.is_set() and run.under_way:
         # its requests so far still count, so finish properly unless the master is gone or a second signal comes
-        runner.say("waiting for the requests in flight; again: leave at once")
+        runner.say("waiting for the requests in flight; repeat to quit immediately")
         runner.over.clear()
         run.stop()
         gevent.wait([run.finished, runner.over, asked_to_quit], timeout=_LEAVE_S, count=1)

@@ -36,7 +36,7 @@ def run_compare(settings: Settings) -> tuple[str, int]:
     store = RunStore(settings.output_dir)
     old, new = _sides(store, settings.words)
     if settings.json and settings.markdown:
-        raise UsageError("--json and --markdown exclude each other")
+        raise UsageError("--json and --markdown are mutually exclusive")
     comparisons, problems = compare_all(store, old, new, anyway=settings.anyway)
     for problem in store.problems:
         _say(problem)
@@ -131,7 +131,7 @@ def _expanded(families: Families, run: Manifest) -> Iterator[Manifest]:
         return
     steps = families.steps(run)
     if not steps:
-        raise UsageError(f"{run.id} is a {run.kind} of which no step is kept")
+        raise UsageError(f"{run.id} is a {run.kind} with no saved step")
     for step in steps:
         yield from families.together(step)
 

@@ -82,7 +82,7 @@ def differences(old: Sequence[Manifest], new: Sequence[Manifest], old_side: Side
         reasons.append(f"machine's memory: {memory[0] / 2**30:.1f} against {memory[1] / 2**30:.1f} GiB")
     entries = _apart(old_side.entries_before, new_side.entries_before, _MOST_APART)
     if entries is not None:
-        reasons.append(f"entries before: {entries[0]:,.0f} against {entries[1]:,.0f}")
+        reasons.append(f"keys at start: {entries[0]:,.0f} against {entries[1]:,.0f}")
     return tuple(reasons)
 
 

@@ -89,7 +89,7 @@ def _check(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
     others = [run for run in (*old, *new) if run.manifest.kind != "drill"]
     if drills and others:
         raise UsageError(
-            f"{drills[0].id} is a drill and {others[0].id} a run of a scenario: they have no figures in common"
+            f"{drills[0].id} is a drill and {others[0].id} a run of a scenario: they have no metrics in common"
         )
 
 
@@ -121,8 +121,8 @@ def _pooled(runs: Sequence[StoredRun]) -> _Pooled:
 def _add_scenario(pooled: _Pooled, run: StoredRun) -> None:
     result = run.result()
     if result is None:
-        why = "its summary is missing" if run.manifest.complete else "it was broken off"
-        raise UsageError(f"{run.id} has no figures: {why}")
+        why = "its summary is missing" if run.manifest.complete else "it was aborted"
+        raise UsageError(f"{run.id} has no results: {why}")
     # if each repeat has its own folder, its figures are those of that run alone
     samples = (run_sample(result),) if run.manifest.group else repetition_samples(result)
     pooled.manifests.append(run.manifest)
@@ -137,7 +137,7 @@ def _add_drill(pooled: _Pooled, run: StoredRun) -> None:
     ended = run.drill()
     rounds: list[DrillRound] = [] if ended is None else [round_ for round_ in ended.rounds if round_.judged]
     if ended is None or not rounds:
-        raise UsageError(f"{run.id} has no round that could be judged")
+        raise UsageError(f"{run.id} has no round that could be checked")
     pooled.manifests.append(run.manifest)
     pooled.samples += [round_sample(one, run.manifest.started, run.manifest.entries_before) for one in rounds]
     pooled.faults |= {str(one.fault.kind) if one.fault else "" for one in rounds}
@@ -151,7 +151,7 @@ def _weak_points(id: str, result: ScenarioResult) -> list[str]:
     if result.generator_bound is not None:
         notes.append(f"{id}: the generator, not the cluster, was the limit: {result.generator_bound.reason}")
     if result.outcome.invalid:
-        notes.append(f"{id}: the figures are invalid: {result.outcome.invalid}")
+        notes.append(f"{id}: the results are invalid: {result.outcome.invalid}")
     return notes
 
 
@@ -201,22 +201,22 @@ def _lost_writes(before: _Pooled, after: _Pooled) -> list[str]:
     """A sentence about lost writes: unlike other figures they have no noise, so a single one matters."""
     if not (before.lost or after.lost):
         return []
-    return [f"acknowledged writes that were lost, or differ for good: {before.lost:,} before, {after.lost:,} now"]
+    return [f"acknowledged writes that were lost, or diverged: {before.lost:,} before, {after.lost:,} now"]
 
 
 def _left_out(metrics: Sequence[Metric]) -> list[str]:
     """A sentence about percentiles that no run has, because they would be its maximum."""
     shown = {metric.words.split()[-1] for metric in metrics}
     missing = [metric.words for metric in OF_ALL if metric.words not in shown]
-    return [f"left out: {', '.join(missing)}: of so few requests that is the maximum"] if missing else []
+    return [f"left out: {', '.join(missing)}: with so few requests it equals the maximum"] if missing else []
 
 
 def _too_few(old: Side, new: Side) -> str:
     if can_differ(old.runs, new.runs):
-        return "too few runs have some of the figures: four a side can show a difference"
+        return "too few runs have some of the metrics: four per side can show a difference"
     one, other = (f"{side.runs} {side.counted}{'s' * (side.runs != 1)}" for side in (old, new))
     repeat = " (--repeat 5)" if old.counted == "run" else ""
     return (
-        f"{one} against {other}: most changes can't be distinguished from chance; four a side can show them, "
+        f"{one} against {other}: most changes can't be distinguished from chance; four per side can show them, "
         f"five{repeat} find 10 %"
     )

@@ -34,7 +34,7 @@ _STEPS = {
     "agree_s": "all nodes agree",
     "first_write_s": "first write",
     "recover90_s": "back at 90 %",
-    "without_writes_s": "time without writes",
+    "without_writes_s": "write downtime",
     "return_s": "failed node back",
 }
 """The steps of an election (`confman_tui.results.statistics.drill_rounds.figures_of`), in words."""

@@ -171,5 +171,5 @@ class NotComparableError(UsageError):
 
     def __init__(self, name: str, reasons: Sequence[str]) -> None:
         """``reasons``: such as ``users: 10 against 50``."""
-        super().__init__(f"{name}: not comparable: {'; '.join(reasons)} (--anyway compares all the same)")
+        super().__init__(f"{name}: not comparable: {'; '.join(reasons)} (--anyway compares them anyway)")
         self.reasons = tuple(reasons)

@@ -21,7 +21,7 @@ from confman_tui.results.tables.model import Table, Tone
 
 _HEADING = ("metric", "old", "new", "change", "95 % interval", "verdict")
 _TONES: dict[Verdict, Tone] = {Verdict.BETTER: "good", Verdict.WORSE: "bad"}
-NOT_COMPARABLE = "NOT COMPARABLE, compared all the same"
+NOT_COMPARABLE = "NOT COMPARABLE, compared anyway"
 """Introduces the reasons in each output."""
 
 

@@ -10,13 +10,13 @@ from confman_tui.results.formatting import milliseconds, one_line, sensible
 
 UNIT_WORDS = {Unit.PER_SECOND: "req/s", Unit.MICROSECONDS: "ms", Unit.SECONDS: "s", Unit.SHARE: "%"}
 """The units in which figures are shown."""
-_LEADING = ("throughput", "p50", "p99", "without writes")
+_LEADING = ("throughput", "p50", "p99", "write downtime")
 """The metrics whose changes are said where there is no verdict."""
 ABOUT = (
-    "throughput: means, their difference and its interval by Welch; all else: medians, the shift of Hodges and Lehmann "
-    "and its interval by Mann and Whitney; over runs, never over the requests of a run",
-    "better, worse: improbable by itself and, at 5 %, among all metrics of the pair together; marked from a change of "
-    "5 % on in the tail and in elections, of 1 % in throughput and median, of 0.1 % of the requests in failures",
+    "throughput: difference of means, with Welch's interval; other metrics: Hodges-Lehmann shift of medians, with the "
+    "Mann-Whitney interval; each run is one sample",
+    "better, worse: significant at 5 %, corrected for the number of metrics, and a change of at least 5 % (tail "
+    "latency, elections), 1 % (throughput, median) or 0.1 % of the requests (failures)",
 )
 """The meaning of columns and verdicts."""
 
@@ -63,7 +63,7 @@ def summary(comparison: RunComparison) -> str:
     if comparison.metrics and all(one.verdict is Verdict.TOO_FEW for one in comparison.metrics):
         main = [one for one in comparison.metrics if one.metric.words in _LEADING] or comparison.metrics[:3]
         changes = ", ".join(f"{one.metric.words} {change_words(one)}" for one in main)
-        return f"{comparison.name}: {changes}; too few runs to judge"
+        return f"{comparison.name}: {changes}; too few runs to tell"
     parts = []
     for verdict in (Verdict.WORSE, Verdict.BETTER):
         if found := comparison.of(verdict):
@@ -94,7 +94,7 @@ def side_words(name: str, side: Side) -> str:
     """``old: before the fix, 5 runs from 2026-11-24 13:30``."""
     when = datetime.fromtimestamp(side.started).strftime("%Y-%m-%d %H:%M")
     runs = f"{side.runs} {side.counted}{'s' if side.runs != 1 else ''}"
-    entries = "" if side.entries_before is None else f", {side.entries_before:,.0f} entries before"
+    entries = "" if side.entries_before is None else f", {side.entries_before:,.0f} keys at start"
     return f"{name}: {one_line(side.title, 120)}, {runs} from {when}{entries}"
 
 

@@ -71,7 +71,7 @@ def _cells(text: str, separator: str) -> Iterator[tuple[int, list[str]]]:
         for cells in reader:
             yield reader.line_num, cells
     except csv.Error as error:
-        raise ValueError(f"is no CSV table: {error} (line {reader.line_num})") from None
+        raise ValueError(f"is not a CSV table: {error} (line {reader.line_num})") from None
 
 
 def _heading(text: str, needed: Collection[str], others: Collection[str]) -> tuple[str, int, list[str]]:
@@ -109,7 +109,7 @@ class _Numbers:
         if len(marks) == 2:
             raise ValueError(f"has decimal points and decimal commas: {' and '.join(marks.values())}")
         if unclear and not marks:
-            raise ValueError(f"has a number that can be meant in two ways, {unclear}: save it without groups of digits")
+            raise ValueError(f"has an ambiguous number, {unclear}: save it without thousands separators")
         self._decimal = next(iter(marks), _POINT)
 
     def plain(self, cell: str) -> str:

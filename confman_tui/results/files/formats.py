@@ -76,7 +76,7 @@ def read_json(path: Path, what: str) -> Any:
     try:
         found = path.stat()
         if not stat.S_ISREG(found.st_mode):  # reading a pipe would block
-            raise ResultsError(f"{path} is not an ordinary file")
+            raise ResultsError(f"{path} is not a regular file")
         if found.st_size > _LARGEST_FILE:
             raise ResultsError(f"{path} is larger than any {what} of confman-tui")
         data = path.read_bytes()

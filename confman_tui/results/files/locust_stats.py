@@ -52,7 +52,7 @@ def _result(path: Path, tier: str, scenario: str, total: Row, rows: Sequence[Row
     for row in rows:
         kind = (row["Type"] or "").upper()
         if kind not in served:
-            raise ValueError(f"has the type '{one_line(kind, 40)}', which is no method of HTTP")
+            raise ValueError(f"has the type '{one_line(kind, 40)}', which is not an HTTP method")
         served[kind] += _count(row, "Request Count") - _count(row, "Failure Count")
     reads_ok, writes_ok = (sum(served[kind] for kind in kinds) for kinds in _KINDS)
 
@@ -108,7 +108,7 @@ def _number(row: Row, column: str) -> float:
     except ValueError:
         number = -1.0
     if not 0 <= number < _LARGEST_NUMBER:
-        raise ValueError(f"has '{one_line(text or '', 40)}' in the column {column}, which is no number of Locust's")
+        raise ValueError(f"has '{one_line(text or '', 40)}' in the column {column}, which is not a valid number")
     return number
 
 

@@ -119,5 +119,5 @@ def read_summary(path: Path) -> tuple[ScenarioResult, dict[str, Any]]:
         if isinstance(error, (json.JSONDecodeError, UnicodeDecodeError)):
             why = "is broken"
         else:
-            why = "is not a summary of confman-tui" if is_other_document(error) else "holds wrong values"
+            why = "is not a summary of confman-tui" if is_other_document(error) else "contains invalid values"
         raise ResultsError(f"{path} {why}, so it is left out") from error

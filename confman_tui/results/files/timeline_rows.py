@@ -117,7 +117,7 @@ def read_timeline(path: Path, end: float | None = None) -> Timeline:
     except OSError as error:
         raise ResultsError(f"{path} can't be read: {os_error_text(error)}") from error
     except ValueError as error:
-        raise ResultsError(f"{path} is no timeline of confman-tui: it {error}") from error
+        raise ResultsError(f"{path} is not a confman-tui timeline: it {error}") from error
 
 
 def _timeline(table: Iterable[Row], end: float | None) -> Timeline:

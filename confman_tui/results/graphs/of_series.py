@@ -31,7 +31,7 @@ def series_graphs(series: Series) -> list[Graph]:
     found = []
     if rates:
         axis = Axis.up_to(_highest(rates), unit=Unit.PER_SECOND)
-        found.append(Graph(f"Throughput {against}", "Successful requests a second.", _x(series), axis, rates, marks))
+        found.append(Graph(f"Throughput {against}", "Successful requests per second.", _x(series), axis, rates, marks))
     if latencies:
         axis = Axis.around([point[1] for line in latencies for point in line.points if point and line.kind == "line"])
         found.append(Graph(f"Latency {against}", "Milliseconds (logarithmic).", _x(series), axis, latencies, marks))
@@ -47,8 +47,8 @@ def _cost(series: Series, name: str) -> Graph | None:
     if fitted is not None:
         sizes = [size for size, _ in _steps(series, name)]
         ends = [(float(size), max(fitted.start + fitted.slope * size / 1000, 0.0)) for size in (min(sizes), max(sizes))]
-        lines = (*lines, Line("fit", f"{slope_words(fitted)} ms per 1,000 entries", ends))
-    about = "Milliseconds against the entries on the cluster."
+        lines = (*lines, Line("fit", f"{slope_words(fitted)} ms per 1,000 keys", ends))
+    about = "Milliseconds by number of keys in the cluster."
     return Graph(f"{name}: latency", about, axis, Axis.up_to(_highest(lines), unit=Unit.MILLISECONDS), lines)
 
 

@@ -140,9 +140,9 @@ def _facts(data: RunData, elections: tuple[Election, ...], verification: Verific
     if gap is not None:
         several = len(_outages(data)) > 1
         about = f"± {gap.uncertainty_s:.2f} s{', the longest time' if several else ''}; {outage_cause(gap) or word}"
-        writes = (Fact("Without writes", f"{gap.seconds:.2f}", "s", about, "warn"),)
+        writes = (Fact("Write downtime", f"{gap.seconds:.2f}", "s", about, "warn"),)
     elif data.drill is not None or (data.result is not None and data.result.outcome.writes_ok):
-        writes = (Fact("Without writes", "none", "", word, "good"),)
+        writes = (Fact("Write downtime", "none", "", word, "good"),)
     writes += _lost_fact(verification)
     # a drill is about its elections, any other run about its speed
     facts = (*writes, *speed) if data.drill is not None else (*speed, *writes)
@@ -183,7 +183,7 @@ def _lost_fact(verification: Verification | None) -> tuple[Fact, ...]:
         words = [f"{count:,} {word}" for word, count in _breaches(v)[1:] if count]
         return (Fact("Writes lost", f"{v.lost:,}", "", "; ".join([read, *words]), "bad"),)
     if not v.judged:
-        return (Fact("Writes lost", "not judged", "", read, "warn" if v.missed else "plain"),)
+        return (Fact("Writes lost", "inconclusive", "", read, "warn" if v.missed else "plain"),)
     return (Fact("Writes lost", "0", "", read, "good"),)
 
 

@@ -70,11 +70,14 @@ def _settings_table(data: RunData) -> Table:
         ("system", cluster.get("system")),
         ("nodes", ", ".join(map(short_node, nodes_of(data)))),
         ("leader at the end", (led := cluster.get("leader")) and f"{short_node(str(led))}, term {cluster.get('term')}"),
-        ("certificates", cluster.get("insecure") is True and "any was taken (--insecure)"),
+        ("certificates", cluster.get("insecure") is True and "not verified (--insecure)"),
         *((name, settings.get(name)) for name in ("consistency", "writes", "verify", "workers", "expect_workers")),
         ("election timeout", isinstance(timeouts, list | tuple) and f"{'–'.join(map(str, timeouts))} ms"),
         ("watch", use and pace_words(use.pace.poll_s, use.pace.poll_alert_s, use.pace.probe_s)),
-        ("watching added", use and f"{use.polls:,} polls, {use.probe_writes:,} probe writes, {use.scrapes:,} scrapes"),
+        (
+            "monitoring added",
+            use and f"{use.polls:,} polls, {use.probe_writes:,} probe writes, {use.scrapes:,} scrapes",
+        ),
         ("run", data.id),
     )
 
@@ -96,7 +99,7 @@ def warnings_of(data: RunData) -> list[str]:
     """Warnings: problems that make the figures much less reliable."""
     found = list(data.problems)
     if not data.complete:
-        found.append("The run was cut off: its figures are those that had been written by then.")
+        found.append("The run was cut off: these are the results saved until then.")
     if data.timeline.skipped:
         found.append(f"{data.timeline.skipped:,} seconds of the timeline can't be read and are left out.")
     result = data.result
@@ -112,7 +115,7 @@ def warnings_of(data: RunData) -> list[str]:
     if result.generator_bound is not None:
         found.append(bound_line(result.name, result.generator_bound))
     if outcome.not_started:
-        found.append(f"{outcome.not_started:,} requests were due and never began: the figures don't hold them.")
+        found.append(f"{outcome.not_started:,} requests were scheduled but never sent, and are not in the results.")
     return [one_line(text, 400) for text in found]
 
 
@@ -124,7 +127,7 @@ def limits_of(data: RunData) -> list[str]:
     if part_of(data.document, "settings").get("demo") is True and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
     if nodes and not data.watched and all(_host(node) in _LOOPBACK for node in nodes):
-        found.append("Nodes and load shared one machine: each takes processor time from the other.")
+        found.append("Nodes and load shared one machine: they competed for CPU.")
     if result is None:
         return found
     found += store_lines([result])
@@ -132,11 +135,11 @@ def limits_of(data: RunData) -> list[str]:
     longest = max((election.without_writes_s or 0.0 for election in result.elections), default=0.0)
     if result.rate is None and longest >= _LONG_GAP_S:
         found.append(
-            f"Closed loop: in the {longest:.2f} s without writes each user waited for an answer before it sent again, "
-            "so that the percentiles hold few of the requests that others would have sent then; --rate counts them."
+            f"Closed loop: in the {longest:.2f} s of write downtime each user waited for its response, so the "
+            "percentiles understate the outage (coordinated omission); --rate corrects for that."
         )
     if len(result.repeats) < 2 and data.series is None:
-        found.append("One run says nothing of how much runs differ from each other: --repeat 5 does.")
+        found.append("A single run does not show run-to-run variance: use --repeat 5.")
     texts = (timeout_note(result), away_note(result), *nodes_notes(result), *open_loop_notes(result))
     texts = (*texts, *redirect_notes(result), opening_line(result), watch_line(result))
     found += [text for text in texts if text]

@@ -33,7 +33,7 @@ def run_report(settings: Settings) -> tuple[str, int]:
         ResultsError: the report can't be written.
     """
     if not settings.words:
-        raise UsageError(f"{PROGRAM} {REPORT} takes the ID of each run that it is about, or `latest`")
+        raise UsageError(f"{PROGRAM} {REPORT} takes the ID of each run to include, or `latest`")
     if len(settings.words) > _MOST_RUNS:
         raise UsageError(f"{PROGRAM} {REPORT} takes at most {_MOST_RUNS} runs, not {len(settings.words)}")
     store = RunStore(settings.output_dir)

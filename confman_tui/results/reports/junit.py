@@ -133,7 +133,7 @@ def _threshold(threshold: ThresholdResult, duration_s: float) -> TestCase:
     if threshold.failed:
         case.result = [Failure(failure_words(threshold), str(threshold.state))]
     elif threshold.state is not ThresholdState.HELD:
-        case.result = [Skipped("the run ended before it could be judged")]
+        case.result = [Skipped("the run ended before it could be checked")]
     return case
 
 
@@ -153,7 +153,7 @@ def _verified(verification: Verification | None) -> TestCase:
 
 def _nothing() -> TestCase:
     case = TestCase(_VERIFICATION)
-    case.result = [Error("the run was cut off: there is nothing to judge", "incomplete")]
+    case.result = [Error("the run was cut off: there is nothing to check", "incomplete")]
     return case
 
 

@@ -51,7 +51,7 @@ def _run(report: RunReport, rows: int) -> str:
     blocks += [as_markdown(table.first(rows)) for table in shown if table]
     if report.limits:
         lines = "\n".join(f"- {escaped(text)}" for text in report.limits[:rows])
-        blocks.append(f"### What limits these figures' worth\n\n{lines}")
+        blocks.append(f"### Caveats\n\n{lines}")
     if report.small_tables:
         inside = "\n\n".join(as_markdown(table.first(rows)) for table in report.small_tables)
         blocks.append(f"<details><summary>How it was measured</summary>\n\n{inside}\n\n</details>")

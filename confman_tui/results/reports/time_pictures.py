@@ -63,9 +63,9 @@ def throughput(story: Story) -> Graph:
     highest = max((point[1] for line in lines for point in line.points if point is not None), default=1.0)
     if any(row.rate for row in rows):
         asked = points_of(rows, story.origin, lambda row: row.rate)
-        lines.append(Line("asked", "asked for (--rate)", asked))
+        lines.append(Line("asked", "target (--rate)", asked))
         highest = max(highest, *(row.rate or 0.0 for row in rows))
-    about = "Successful requests a second" + (", reads on top of writes." if len(lines) > 1 else ".")
+    about = "Successful requests per second" + (", reads on top of writes." if len(lines) > 1 else ".")
     x, y = _axis(story.length_s), Axis.up_to(highest * 1.03, unit=Unit.PER_SECOND)
     return Graph("Throughput", about + _coarse_words(story, "the mean of"), x, y, tuple(lines), _marks(story))
 
@@ -91,7 +91,7 @@ def _failures(story: Story) -> Graph | None:
     if not lines:
         return None
     highest = max(point[1] for line in lines for point in line.points if point)
-    about = "Failed requests a second, by cause." + _coarse_words(story, "the mean of")
+    about = "Failed requests per second, by cause." + _coarse_words(story, "the mean of")
     return Graph("Failures", about, _axis(story.length_s), Axis.up_to(highest, 3), lines, _marks(story))
 
 
@@ -101,7 +101,7 @@ def _coarse_words(story: Story, what: str) -> str:
 
 def _lanes(story: Story) -> Picture:
     """Leader, terms, states of the nodes, periods without writes, and faults."""
-    about = "Who led, in which term, and what each node was."
+    about = "The leader, its term, and each node's state."
     legend = {**{f"state-{state}": words for state, words in STATE_WORDS.items()}, "no-leader": "no leader known"}
     flags = [(flag.x, flag.text, flag.role) for flag in story.flags if flag.role in (Kind.FAULT, Kind.LOAD)]
     x, shades = _axis(story.length_s), _marks(story)
@@ -117,7 +117,7 @@ def waterfall(elections: Sequence[Election]) -> Picture | None:
     longest = sorted(held, key=lambda one: one.without_writes_s or 0.0, reverse=True)[:MOST_DRAWN]
     shown = [election for election in held if election in longest]
     rows = [lane for election in shown for lane in _of_election(election)]
-    about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen well."
+    about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen healthy."
     about += f" The {len(shown)} longest of {len(held)}." if len(held) > len(shown) else ""
     axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
     legend = {**{f"step-{index}": words for index, (_, words, _) in enumerate(STEPS)}, **_NO_WRITES}
@@ -136,7 +136,7 @@ def _of_election(election: Election) -> tuple[Lane, Lane]:
     gap, end = election.without_writes_s, election.first_write_s
     spans = []
     if gap is not None:
-        words, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s without writes", max(end or gap, gap)
+        words, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s write downtime", max(end or gap, gap)
         spans.append(Span(end - gap, end, "no-writes", words, "no write acknowledged"))
     names = (one_line(short_cause(election), 34), one_line(f"→ {leader}, term {term_words(election)}", 34))
     return Lane(names[0], tuple(_steps(election))), Lane(names[1], tuple(spans))

@@ -39,7 +39,7 @@ def _check_flags(settings: Settings, verb: str) -> None:
     for owner, flags in given.items():
         for flag, value in flags.items():
             if value not in (None, (), False) and verb != owner and (flag, verb) != ("--yes", "prune"):
-                raise UsageError(f"{flag} does not go with {PROGRAM} {RUNS} {verb}; it belongs to {RUNS} {owner}")
+                raise UsageError(f"{flag} can't be used with {PROGRAM} {RUNS} {verb}; it belongs to {RUNS} {owner}")
 
 
 def _one(words: Sequence[str], verb: str, what: str = "ID") -> str:
@@ -50,7 +50,7 @@ def _one(words: Sequence[str], verb: str, what: str = "ID") -> str:
 
 def _list(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
     if words:
-        raise UsageError(f"{PROGRAM} {RUNS} list takes no words; --scenario, --since and --label choose runs")
+        raise UsageError(f"{PROGRAM} {RUNS} list takes no arguments; --scenario, --since and --label choose runs")
     return list_runs(store, settings), EXIT_OK
 
 
@@ -73,7 +73,7 @@ def _label(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[s
 
 def _rm(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
     if not words:
-        raise UsageError(f"{PROGRAM} {RUNS} rm takes the ID of each run that is to go")
+        raise UsageError(f"{PROGRAM} {RUNS} rm takes the ID of each run to remove")
     chosen = store.chosen(words)
     if not _agreed(settings, tuple(one.id for one in chosen)):
         return "nothing is removed", EXIT_OK
@@ -82,10 +82,10 @@ def _rm(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str,
 
 def _prune(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
     if words or settings.keep is None:
-        raise UsageError(f"{PROGRAM} {RUNS} prune takes --keep N: how many of the newest runs stay")
+        raise UsageError(f"{PROGRAM} {RUNS} prune takes --keep N: how many of the newest runs to keep")
     beyond = tuple(one.id for one in store.beyond(settings.keep))
     if not beyond:
-        return f"nothing to remove: no more than {settings.keep:,} runs are kept", EXIT_OK
+        return f"nothing to remove: no more than {settings.keep:,} runs are saved", EXIT_OK
     if not _agreed(settings, beyond):
         return "nothing is removed", EXIT_OK
     return _gone(store.prune(settings.keep)), EXIT_OK

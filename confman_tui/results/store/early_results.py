@@ -48,7 +48,7 @@ def take_in(output_dir: Path) -> Iterator[str]:
         except ResultsError as error:
             yield str(error)
         except DAMAGE:
-            yield f"{path} is not among the runs: it holds wrong values"
+            yield f"{path} is not among the runs: it contains invalid values"
 
 
 def _take_in(path: Path) -> None:

@@ -19,6 +19,7 @@ from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.series_table import series_table
+from confman_tui.results.verdict import label_of
 from confman_tui.results.watch_words import pace_words
 from confman_tui.settings import Settings
 
@@ -27,7 +28,7 @@ FIGURES: dict[str, tuple[str, Callable[[Any], str]]] = {
     "p99 ms": ("p99_us", milliseconds),
     "failed": ("failed", count),
     "elections": ("elections", count),
-    "no writes": ("longest_without_writes_s", seconds),
+    "downtime": ("longest_without_writes_s", seconds),
     "lost": ("lost", count),
 }
 """The columns of figures in every list of runs, by title: the field of `Figures`, and how it is written."""
@@ -43,7 +44,7 @@ def list_runs(store: RunStore, settings: Settings) -> str:
         return json.dumps(document, indent=2)
     if not runs:
         chosen = settings.scenario_names or settings.label is not None or settings.since is not None
-        lines = [f"no runs in {store.output_dir} fit" if chosen else f"no runs are kept in {store.output_dir}"]
+        lines = [f"no runs in {store.output_dir} fit" if chosen else f"no runs are saved in {store.output_dir}"]
     else:
         lines = _listed(runs)
     return "\n".join([*lines, *(one_line(problem, 300) for problem in store.problems)])
@@ -63,11 +64,11 @@ def _row(run: Manifest) -> tuple[str, ...]:
 
 
 def state_of(run: Manifest) -> str:
-    """Its state with the first reason, or why it has none: ``passed``, ``failed: threshold broken``, ``under way``."""
+    """Its state with the first reason, or why it has none: ``passed``, ``failed: writes lost``, ``in progress``."""
     figures = run.figures
     if run.complete:
-        return ": ".join([figures.state, *figures.reasons[:1]]) or figures.verdict or "-"
-    return "under way" if is_under_way(run) else "broken off"
+        return ": ".join(map(label_of, [figures.state, *figures.reasons[:1]])) or label_of(figures.verdict) or "-"
+    return "in progress" if is_under_way(run) else "aborted"
 
 
 def shown(run: StoredRun) -> str:
@@ -126,7 +127,7 @@ def kept_table(run: StoredRun) -> Table:
         ("lasted", f"{one.duration_s:.1f} s" if one.duration_s is not None and one.ended is not None else ""),
         ("repeat", f"{one.repeat} of {one.repeats}" if one.repeats > 1 else ""),
         ("part of", one.parent),
-        ("entries", f"{one.entries_before:,} before it" if one.entries_before is not None else ""),
+        ("keys", f"{one.entries_before:,} at start" if one.entries_before is not None else ""),
         ("payload", one.payload_bytes and f"{one.payload_bytes:,} bytes {one.payload_kind or ''}"),
         ("workers", one.workers),
         ("watch", one.watch and pace_words(one.watch.poll_s, one.watch.alert_s, one.watch.probe_s)),

@@ -185,7 +185,7 @@ def read_manifest(folder: Path) -> Manifest:
     except DAMAGE as error:
         if isinstance(error, ResultsError):
             raise
-        why = "is broken" if isinstance(error, json.JSONDecodeError) else "is not the file of a kept run"
+        why = "is broken" if isinstance(error, json.JSONDecodeError) else "is not the file of a saved run"
         raise ResultsError(f"{path} {why}, so the run is left out") from error
 
 

@@ -195,7 +195,7 @@ class RunStore:
         runs = self.runs()
         if not runs:
             raise UsageError(
-                f"no runs are kept in {self.output_dir}; a run with --headless or on the screen makes some"
+                f"no runs are saved in {self.output_dir}; a run with --headless or in the TUI creates some"
             )
         if text == LATEST:
             return self._stored(runs[0])
@@ -206,7 +206,7 @@ class RunStore:
             if found:
                 names = ", ".join(one.id for one in found[:_CANDIDATES])
                 more = f" and {len(found) - _CANDIDATES:,} more" if len(found) > _CANDIDATES else ""
-                raise UsageError(f"'{one_line(text, 80)}' fits {len(found):,} runs: {names}{more}")
+                raise UsageError(f"'{one_line(text, 80)}' matches {len(found):,} runs: {names}{more}")
         raise UsageError(
             f"no run in {self.output_dir} has the id '{one_line(text, 80)}'; `confman-tui runs` lists them"
         )
@@ -259,7 +259,7 @@ class RunStore:
             run = self.find(text)
             for one in (run, *self.steps(run)):
                 if is_under_way(one.manifest):
-                    raise UsageError(f"{one.id} is under way: stop it first")
+                    raise UsageError(f"{one.id} is in progress: stop it first")
                 found[one.id] = one
         return tuple(found.values())
 

@@ -23,7 +23,7 @@ from confman_tui.results.tables.return_words import unserved_words
 from confman_tui.results.tables.sentences import verdict_line
 from confman_tui.results.thresholds.words import threshold_line
 
-_HEADING = ("round", "fault", "node", "detect", "elect", "agree", "write", "90 %", "no writes", "return", "terms")
+_HEADING = ("round", "fault", "node", "detect", "elect", "agree", "write", "90 %", "downtime", "return", "terms")
 """The columns between them are `ROUND_MEASURES`."""
 _STEPS = (
     "seconds from the fault until the leader was seen lost (detect), a new one elected, all nodes agreed, the first "
@@ -63,14 +63,14 @@ def rounds_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table
         terms = term_words(election).replace(" to ", "→") if election and election.term_after is not None else NOTHING
         cells = (hundredths(figures[measure]) for measure in ROUND_MEASURES)
         rows.append((f"{one.number}{' unjudged' * (not one.judged)}", fault, node, *cells, terms))
-        notes += [f"round {one.number} unjudged: {one.reason}"] * (not one.judged)
+        notes += [f"round {one.number} inconclusive: {one.reason}"] * (not one.judged)
         notes += [f"round {one.number}: {node} {one.no_return}"] * bool(one.no_return)
         notes += [f"round {one.number}: {stuck_words(election, name)}"] if election and election.stuck_writes else []
     if judged := [figures_of(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
         spread = distributions(rounds)
         for title, key in spread_rows(len(judged)):
             rows.append((title, "", "", *(hundredths(spread[measure][key]) for measure in ROUND_MEASURES), ""))
-        notes += [_STEPS, f"no writes: for how long, ± {max(judged):.2f} s, wherever it began", _RETURN]
+        notes += [_STEPS, f"downtime: no write was acknowledged, ± {max(judged):.2f} s, wherever it began", _RETURN]
         if is_greatest(P95, len(judged)):
             notes.append(f"of {len(judged)} round{'s' * (len(judged) != 1)} the 95th percentile is the maximum")
     tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]

@@ -81,13 +81,13 @@ def elections_table(elections: Sequence[Election]) -> Table:
         )
         for one in elections
     ]
-    notes = ["Seconds from the fault (or from when the old leader was last seen well); 90 %: of the rate before."]
+    notes = ["Seconds from the fault (or from when the old leader was last seen healthy); 90 %: of the rate before."]
     if any(election.writes_from_poll for election in elections):
-        notes.append("Where nobody had tried to write, the time without writes counts from the last good poll.")
+        notes.append("Where nobody had tried to write, the write downtime counts from the last good poll.")
     notes += [
         f"{row[0]}, {cause_words(one)}"
         for row, one in zip(rows, elections, strict=True)
         if one.evidence and not one.fault
     ]
-    heading = ("at", "cause", "new leader", "term", *fields, "without writes", "writes missed")
+    heading = ("at", "cause", "new leader", "term", *fields, "write downtime", "writes missed")
     return Table("Elections", heading, rows, notes, texts=4) if rows else NO_TABLE

@@ -53,7 +53,7 @@ def _ratio_line(results: Sequence[ScenarioResult]) -> str:
     if not pairs:
         return (
             "no ratio of reads to writes: no scenarios that only read and only write ran with as many users and the "
-            "same pauses (read-10u and write-stress-10u do)"
+            "same think time (read-10u and write-stress-10u do)"
         )
     read, write = max(pairs, key=lambda pair: _rate(pair[0], "read"))
     ratio = sensible(_rate(read, "read") / _rate(write, "write"))
@@ -89,6 +89,6 @@ def _pauses(result: ScenarioResult) -> str:
     if result.rate is not None:
         return f"at {result.rate:g} requests/s"
     if scenario is None or scenario.wait_s[1] == 0:
-        return "without pauses"
+        return "without think time"
     least, most = (f"{seconds * 1000:g}" for seconds in scenario.wait_s)
-    return f"with pauses of {least} to {most} ms"
+    return f"with think time of {least} to {most} ms"

@@ -12,7 +12,7 @@ from confman_tui.results.model import ScenarioResult
 def read_check_words(verdict: ReadsVerdict) -> str:
     """The verdict, such as ``711 read, 3 stale (up to 0.45 ± 0.01 s, :6200 3), 1 not monotonic: not linearizable``."""
     parts = [f"{verdict.reads:,} read"]
-    parts += [f"{verdict.refused:,} without an answer"] if verdict.refused else []
+    parts += [f"{verdict.refused:,} unanswered"] if verdict.refused else []
     if verdict.stale:
         nodes = short_names(tuple(verdict.stale_by_node))
         by = ", ".join(f"{nodes[node]} {count}" for node, count in verdict.stale_by_node.items())
@@ -22,26 +22,26 @@ def read_check_words(verdict: ReadsVerdict) -> str:
     else:
         parts.append("none stale")
     broken = verdict.read_your_writes_broken
-    parts += [f"{broken:,} of its writer's own older than it wrote"] if broken else []
-    parts += [f"{verdict.monotonic_broken:,} older than the same client had read"] if verdict.monotonic_broken else []
-    parts += [f"{verdict.wrong:,} of what nobody had written"] if verdict.wrong else []
+    parts += [f"{broken:,} read-your-writes violation(s)"] if broken else []
+    parts += [f"{verdict.monotonic_broken:,} monotonic-read violation(s)"] if verdict.monotonic_broken else []
+    parts += [f"{verdict.wrong:,} returned a value that was never written"] if verdict.wrong else []
     return f"{', '.join(parts)}: {order_words(verdict)}"
 
 
 def short_read_check_words(verdict: ReadsVerdict) -> str:
     """The verdict in a few words: ``no stale read``, ``3 stale reads, up to 0.45 ± 0.01 s old``."""
     if verdict.unexplained and not verdict.stale:
-        return "reads that no order explains"
+        return "reads not linearizable"
     if verdict.stale:
         some = "1 stale read" if verdict.stale == 1 else f"{verdict.stale:,} stale reads"
         return f"{some}, up to {age_words(verdict.oldest_s, verdict.oldest_uncertainty_s)} old"
-    return "no stale read" if verdict.judged else "reads not judged"
+    return "no stale read" if verdict.judged else "reads inconclusive"
 
 
 def order_words(verdict: ReadsVerdict) -> str:
     """Whether an order of all operations explains the reads, in words."""
     if verdict.linearizable is None:
-        return f"not judged ({verdict.note})" if verdict.note else "not judged"
+        return f"inconclusive ({verdict.note})" if verdict.note else "inconclusive"
     return "linearizable" if verdict.linearizable and not verdict.wrong else "not linearizable"
 
 
@@ -53,13 +53,13 @@ def age_words(age_s: float | None, uncertainty_s: float) -> str:
 def stale_words(stale: StaleRead, node: str) -> str:
     """Describe a read that broke a guarantee; ``node``: the name of the node that answered."""
     if Promise.WRITTEN in stale.broke:
-        return f"{node} answered a read with what nobody had written"
+        return f"{node} returned a value that was never written"
     whose = "this" if stale.fault is not None and stale.fault.node == stale.node else "another"
     during = f", {stale.fault.kind} of {whose} node" if stale.fault is not None else ""
     during += "" if stale.ready else ", not ready"
     if stale.age_s is not None:
         return f"stale read from {node}: {age_words(stale.age_s, stale.uncertainty_s)} old{during}"
-    return f"{node} answered a read with an older value than it had given before{during}"
+    return f"{node} returned an older value than before{during}"
 
 
 def read_check_lines(results: Sequence[ScenarioResult]) -> list[str]:

@@ -31,9 +31,9 @@ from confman_tui.results.tables.sentences import (
 )
 from confman_tui.results.thresholds.words import threshold_lines
 
-_HEADING = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "entries")
-_LEGEND = "req/s and times: successful requests only; entries: what the cluster held before the scenario"
-_OPEN_LOOP_LEGEND = "with a rate, times run from when each request was due; uncorrected: from when it was sent"
+_HEADING = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
+_LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"
+_OPEN_LOOP_LEGEND = "with --rate, latency counts from a request's scheduled time; uncorrected: from when it was sent"
 
 
 def results_table(results: Sequence[ScenarioResult]) -> str:

@@ -35,13 +35,13 @@ _PERCENTILES = (
     *(("p99.9", 99.9, "p999_us"), ("p99.99", 99.99, "p9999_us"), ("max", 100.0, "max_us")),
 )
 _GAUGE_WORDS = {
-    "engine_cpu": "cpu load's thread, %",
-    "engine_wait": "no core for it, %",
+    "engine_cpu": "cpu load thread, %",
+    "engine_wait": "waiting for CPU, %",
     "program_cpu": "cpu whole program, %",
     "machine_cpu": "cpu all cores, %",
-    "hub_lag_ms": "lag load's loop, ms",
-    "conductor_lag_ms": "lag session's loop, ms",
-    "screen_lag_ms": "lag screen's loop, ms",
+    "hub_lag_ms": "event-loop lag, load, ms",
+    "conductor_lag_ms": "event-loop lag, session, ms",
+    "screen_lag_ms": "event-loop lag, TUI, ms",
     "in_flight": "in flight",
     "oldest_in_flight_s": "longest in flight, s",
 }
@@ -63,7 +63,7 @@ def run_table(result: ScenarioResult) -> Table:
         ("users", result.users),
         ("seconds", f"{result.duration_s:.1f}"),
         ("reads from", result.reads and READS_WORDS[result.reads]),
-        ("entries before", count(result.entries_before) if result.entries_before >= 0 else "not known"),
+        ("keys at start", count(result.entries_before) if result.entries_before >= 0 else "not known"),
         ("payload", size_words(result.payload_bytes) if result.payload_bytes else "not known"),
         ("requests", count(outcome.requests)),
         ("reads, writes ok", f"{outcome.reads_ok:,}, {outcome.writes_ok:,}"),
@@ -71,8 +71,8 @@ def run_table(result: ScenarioResult) -> Table:
         ("redirected", count(outcome.redirected)),
         ("redirects took", outcome.redirect_p50_us and redirects),
         ("rate", result.rate and asked(result.rate) + last),
-        ("never began", result.rate and count(outcome.not_started), "warn" if outcome.not_started else "plain"),
-        ("late by at most", result.rate and f"{outcome.schedule_lag_s * 1000:.1f} ms"),
+        ("never sent", result.rate and count(outcome.not_started), "warn" if outcome.not_started else "plain"),
+        ("max send delay", result.rate and f"{outcome.schedule_lag_s * 1000:.1f} ms"),
         ("request timeout", f"{result.request_timeout_s:g} s"),
         ("note", result.note, "warn"),
     )
@@ -192,21 +192,21 @@ def verification_table(v: Verification | None, name: Name = short_node) -> Table
     more = len(v.broken) - len(broken)
     return Table.of_pairs(
         "Writes, read back",
-        ("not judged", not v.judged and (v.note or "nothing was read back"), "warn" if v.missed else "plain"),
+        ("inconclusive", not v.judged and (v.note or "nothing was read back"), "warn" if v.missed else "plain"),
         ("lost", (v.judged or v.failed) and count(v.lost), "bad" if v.lost else "good"),
-        ("diverged", v.diverged and f"{v.diverged:,} (different for good on one node)", "bad"),
+        ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
         ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' * bool(v.late)})", "bad"),
         ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
         ("acknowledged", count(v.acknowledged) + f" ({v.by_probe:,} of the probe)" * bool(v.by_probe)),
         ("read back", f"{v.checked:,} {nodes_words(v)}".rstrip() + f", in {seconds(v.seconds)}"),
-        ("turned down", count(v.refused)),
-        ("outcome unknown", f"{v.unknown:,}, {v.recovered:,} of them there"),
+        ("rejected", count(v.refused)),
+        ("indeterminate", f"{v.unknown:,}, {v.recovered:,} applied"),
         ("on too few nodes", v.unproven, "warn"),
         ("not caught up", v.not_caught_up, "warn"),
         ("not read back", v.unread, "warn"),
-        ("judged without", ", ".join(f"{name(one.node)} ({one.why})" for one in v.without), "warn"),
+        ("checked without", ", ".join(f"{name(one.node)} ({one.why})" for one in v.without), "warn"),
         *broken,
-        notes=(v.note * v.judged, f"{more:,} more such writes stand in the run's _lost.csv." * (more > 0)),
+        notes=(v.note * v.judged, f"{more:,} more such writes are in the run's _lost.csv." * (more > 0)),
     )
 
 

@@ -17,7 +17,7 @@ from confman_tui.settings.scenarios import Reads
 
 READS_WORDS = {
     Reads.ALL: "all nodes",
-    Reads.ENTRY: "the entry",
+    Reads.ENTRY: "the --host endpoint",
     Reads.LEADER: "the leader",
     Reads.FOLLOWERS: "the followers",
 }
@@ -64,17 +64,17 @@ def open_loop_notes(result: ScenarioResult) -> list[str]:
         return []
     notes = []
     changes = result.rate_changes
-    asked = f"{result.rate:g} requests/s asked for"
+    asked = f"{result.rate:g} requests/s target"
     if changes:
         times = "once" if len(changes) == 1 else f"{len(changes)} times"
         asked += f", changed {times}, to {sensible(changes[-1].rate)} at the end"
-    notes.append(f"{asked}; the longest that one began late: {milliseconds(round(outcome.schedule_lag_s * 1e6))} ms")
+    notes.append(f"{asked}; max send delay: {milliseconds(round(outcome.schedule_lag_s * 1000000.0))} ms")
     if outcome.not_started:
         due = outcome.requests + outcome.not_started
         notes.append(
-            f"{outcome.not_started:,} of {due:,} requests were due and never began, the oldest waited up to "
-            f"{seconds(outcome.schedule_lag_s)}: the figures don't hold them. Their latency would have been worse; "
-            "a lower --rate or more --users would keep the schedule"
+            f"{outcome.not_started:,} of {due:,} requests were scheduled but never sent, the oldest waited up to "
+            f"{seconds(outcome.schedule_lag_s)}: they are not in the results. Their latency would have been worse; a "
+            "lower --rate or more --users would keep the schedule"
         )
     return notes
 
@@ -96,7 +96,7 @@ def timeout_note(result: ScenarioResult) -> str:
     if not count:
         return ""
     some = "1 request" if count == 1 else f"{count:,} requests"
-    return f"{some} without an answer within {result.request_timeout_s:g} s (--request-timeout)"
+    return f"{some} timed out after {result.request_timeout_s:g} s (--request-timeout)"
 
 
 def away_note(result: ScenarioResult) -> str:
@@ -119,8 +119,8 @@ def redirect_notes(result: ScenarioResult) -> list[str]:
     some = "1 request" if outcome.redirected == 1 else f"{outcome.redirected:,} requests"
     if outcome.redirect_p50_us is None:
         return [f"after a redirect: {some}"]
-    cost = f"{milliseconds(outcome.redirect_p50_us)} ms (median), at most {milliseconds(outcome.redirect_max_us)} ms"
-    return [f"served after a redirect: {some}; of their times, the redirects took {cost}"]
+    cost = f"{milliseconds(outcome.redirect_p50_us)} ms (median), max {milliseconds(outcome.redirect_max_us)} ms"
+    return [f"served after a redirect: {some}; redirects added {cost}"]
 
 
 def bound_line(name: str, bound: GeneratorBound) -> str:
@@ -168,10 +168,10 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
         return ""
     if short:
         changes = [change_words(change) for change in comparison.changes if change.noise is not None]
-        return f"against the kept run: {changes[0]}" if changes else ""
+        return f"against the saved run: {changes[0]}" if changes else ""
     when = datetime.fromtimestamp(comparison.kept_at).strftime("%Y-%m-%d %H:%M")
     runs = f"{comparison.runs_before} run{'s' if comparison.runs_before != 1 else ''}"
-    line = f"{result.name} against the kept run of {when} ({runs}, {comparison.entries_before:,} entries before): "
+    line = f"{result.name} against the saved run of {when} ({runs}, {comparison.entries_before:,} keys at start): "
     line += "; ".join(change_words(change) for change in comparison.changes)
     if all(change.noise is None for change in comparison.changes):
         line += "; one run each can't distinguish such a difference from noise: --repeat 5 can"
@@ -183,9 +183,9 @@ def watch_line(result: ScenarioResult) -> str:
     use = result.watch
     if use is None or use.polls + use.probe_writes + use.scrapes <= _WORTH_A_NOTE * result.outcome.requests:
         return ""
-    line = f"{result.name}: watching added {use.polls:,} health polls, {use.probe_writes:,} probe writes"
-    line += f" and {use.scrapes:,} scrapes of metrics"
-    return f"{line} (alert for {use.alert_s:.1f} s)" if use.alert_s else line
+    line = f"{result.name}: monitoring added {use.polls:,} health polls, {use.probe_writes:,} probe writes"
+    line += f" and {use.scrapes:,} metric scrapes"
+    return f"{line} (fast polling for {use.alert_s:.1f} s)" if use.alert_s else line
 
 
 def store_lines(results: Sequence[ScenarioResult]) -> list[str]:
@@ -193,11 +193,9 @@ def store_lines(results: Sequence[ScenarioResult]) -> list[str]:
     ways = {result.fsync for result in results}
     lines = list(dict.fromkeys(text for result in results for text in result.remarks))
     if False in ways:
-        lines.append(
-            "demo cluster: an acknowledged write is with the kernels of a majority of the nodes (no --demo-fsync)"
-        )
+        lines.append("demo cluster: acknowledged writes are not fsynced (no --demo-fsync)")
     if True in ways:
-        lines.append("demo cluster: an acknowledged write is on the disks of a majority of the nodes (--demo-fsync)")
+        lines.append("demo cluster: acknowledged writes are fsynced on a majority (--demo-fsync)")
     return lines
 
 
@@ -217,7 +215,7 @@ def verdict_lines(results: Sequence[ScenarioResult]) -> list[str]:
         )
         warm = whole.acknowledged - whole.by_probe - counted
         if warm > 0 and any(result.warmup_s for result in results) and not any(result.repeats for result in results):
-            lines.append(f"writes: {warm:,} of them were acknowledged in the warm-up, which the figures leave out")
+            lines.append(f"writes: {warm:,} of them were acknowledged in the warm-up, which the results exclude")
     lines += [verdict_line(verification, name) for name, verification in missed]
     notes = dict.fromkeys(verification.note for _, verification in verified)
     lines += [f"writes: {note}" for note in notes if note]
@@ -229,7 +227,7 @@ def verdict_lines(results: Sequence[ScenarioResult]) -> list[str]:
 
 def acknowledged_words(verification: Verification) -> str:
     """``1,742 acknowledged (7 of them the probe's)``: the scenario's own count does not include the latter."""
-    by = f" ({verification.by_probe:,} of them the probe's)" if verification.by_probe else ""
+    by = f" ({verification.by_probe:,} by the probe)" if verification.by_probe else ""
     return f"{verification.acknowledged:,} acknowledged{by}"
 
 
@@ -257,14 +255,14 @@ def verdict_line(verification: Verification, scenario: str = "") -> str:
     """One verdict in words; ``scenario``: the run's name, if the line is about a single one."""
     v = verification
     if not (v.judged or v.missed or v.failed):
-        return f"writes: {_read_words(v)}: nothing to judge"
+        return f"writes: {_read_words(v)}: nothing to check"
     of_run = f" of {one_line(scenario, 40)}" if scenario else ""
     if not (v.judged or v.failed):
-        return f"writes{of_run}: NOT JUDGED: {_read_words(v)}{_open_words(v)}"
+        return f"writes{of_run}: INCONCLUSIVE: {_read_words(v)}{_open_words(v)}"
     broken = "LOST WRITES" if v.lost else "DIVERGED WRITES" if v.diverged else "PHANTOM WRITES"
     word = "ok" if v.passed else broken
     diverged = f", {v.diverged:,} diverged" if v.diverged else ""
     counts = f"{_read_words(v)}, {v.lost:,} lost{diverged}, {v.stale:,} stale{_open_words(v)}"
     late = f" ({v.late:,} of them late)" if v.late else ""
-    more = f"{v.phantom:,} phantom{late}, {v.recovered:,} of {v.unknown:,} unknown present"
+    more = f"{v.phantom:,} phantom{late}, {v.unknown:,} indeterminate, {v.recovered:,} applied"
     return f"writes{of_run}: {word}: {counts}, {more}"

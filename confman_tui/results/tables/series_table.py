@@ -25,7 +25,7 @@ def value_words(kind: SeriesKind, value: int) -> str:
     """A step's value with its unit: ``50 users``, ``100 KB``, ``5,000 entries``."""
     if kind is SeriesKind.PAYLOAD:
         return size_words(value)
-    one, many = ("user", "users") if kind is SeriesKind.USERS else ("entry", "entries")
+    one, many = ("user", "users") if kind is SeriesKind.USERS else ("key", "keys")
     return f"{value:,} {one if value == 1 else many}"
 
 
@@ -41,7 +41,7 @@ def verdict_of(series: Series) -> list[str]:
         return [f"no knee: {whole}, and a bend shows with {LEAST_POINTS} or more"]
     if knee is None:
         if series.kind is SeriesKind.USERS:
-            return ["no knee: throughput grows on with the users"]
+            return ["no knee: throughput keeps growing with users"]
         rates = [typical_rps(point) for point in points]
         share = f"{rates[-1] / max(rates) * 100:.0f} % of the best throughput"
         return [f"no knee: {value_words(series.kind, points[-1].value)} gets {share}"]
@@ -55,7 +55,7 @@ def verdict_of(series: Series) -> list[str]:
         elif best > 1.005 * rps:
             line += f"; {value_words(series.kind, at.value)} bring {(best / rps - 1) * 100:.0f} % more"
         else:
-            line += "; more users bring nothing more"
+            line += "; more users add no throughput"
     return [line]
 
 
@@ -74,7 +74,7 @@ def _slope_line(series: Series, scenario: str) -> str:
         if line is not None:
             slopes.append(f"{measure.removesuffix('_us')} {slope_words(line)}")
             unknown = " (of 2 steps: noise not known)" if line.within is None else ""
-    return f"{scenario}, ms per 1,000 entries: {', '.join(slopes)}{unknown}" if slopes else ""
+    return f"{scenario}, ms per 1,000 keys: {', '.join(slopes)}{unknown}" if slopes else ""
 
 
 def slope_words(line: Line) -> str:
@@ -124,7 +124,7 @@ def series_table(series: Series) -> str:
                 lines.append(f"{result.name}, {value_words(series.kind, point.value)}: {note}")
     lines += _threshold_lines(series)
     if series.kind is SeriesKind.ENTRIES:
-        lines.append("slopes: least squares over the sizes, ± their 95 % confidence; writes pause between requests")
+        lines.append("slopes: least squares over the sizes, ± their 95 % confidence; writers have think time")
     lines += dict.fromkeys(text for result in results for text in result.remarks)
     if series.stopped_early:
         lines.append(stop_words(series))

@@ -36,7 +36,9 @@ def check(resolved: Resolved) -> None:
     if settings.command == WATCH:
         wrong = next((one for one in asked if not _is_for_watch(one)), None)
         if wrong is not None and origin.rank is Rank.FLAG:
-            raise UsageError(f"{source}: '{wrong}' can't be judged by watching; elections.count, .detect, .serving can")
+            raise UsageError(
+                f"{source}: '{wrong}' can't be checked by watching; elections.count, .detect, .serving can"
+            )
         return
     chosen = chosen_of(settings)
     for threshold in asked:
@@ -47,7 +49,7 @@ def check(resolved: Resolved) -> None:
         if not any(_has_figures(threshold, _write_share(name)) for name in named):
             does = _WHAT_IT_DOES[_write_share(named[0])]
             raise UsageError(
-                f"{source}: '{threshold}' can never be judged: {scenario} {does}, so {threshold.metric} has no figures"
+                f"{source}: '{threshold}' can never be checked: {scenario} {does}, so {threshold.metric} has no results"
             )
         if origin.rank is Rank.FLAG and not set(named) & set(chosen):
             raise UsageError(

@@ -93,7 +93,7 @@ def _slots(histogram: str) -> Mapping[int, int]:
 def final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
     """The final state of a threshold over the whole run, by the run's result."""
     if threshold.window_s is not None:
-        return judged(threshold, None, "windows are judged while a run goes on")
+        return judged(threshold, None, "windows are only checked during a run")
     outcome, watch, family = result.outcome, result.watch, threshold.of.family
     if family is Family.VERDICT:
         return judged(threshold, *_of_writes(threshold, result.verification))
@@ -101,7 +101,7 @@ def final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
         return judged(threshold, *_of_stale_reads(threshold, result.reads_verdict))
     wrote = outcome.writes_ok + outcome.writes_failed > 0
     if family is Family.OUTAGES and not wrote and watch is not None and watch.pace.probe_s == 0.0:
-        return judged(threshold, None, "nobody wrote: the run only reads, and --probe is off")
+        return judged(threshold, None, "no writes: the run only reads, and --probe is off")
     outages = [one.seconds for one in result.outages if one.start + one.seconds > outcome.started]
     requests = _OfResult(result, threshold.of.of)
     value = figure(threshold, requests, outages, result.elections, outcome.not_started, outcome.schedule_lag_s)
@@ -111,7 +111,7 @@ def final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
 def _why_unknown(threshold: Threshold, requests: Requests) -> str:
     if threshold.of.family is Family.ELECTIONS:
         judged_causes = threshold.aggregation in CAUSES
-        return "the causes of its elections were not judged" if judged_causes else "no election showed this step"
+        return "the causes of its elections were not checked" if judged_causes else "no election showed this step"
     what = _REQUESTS[threshold.of.of]
     if threshold.aggregation in ("rate", "rps"):
         return f"there was no {what}"
@@ -198,7 +198,7 @@ def _of_writes(threshold: Threshold, verified: Verification | None) -> tuple[flo
         return float(count), ""
     if not verified.asked:
         return None, "the writes were not verified (--verify off)"
-    return None, f"the writes could not be judged: {verified.note or 'nothing was read back'}"
+    return None, f"the writes could not be checked: {verified.note or 'nothing was read back'}"
 
 
 def _of_stale_reads(threshold: Threshold, verdict: ReadsVerdict | None) -> tuple[float | None, str]:
@@ -206,7 +206,7 @@ def _of_stale_reads(threshold: Threshold, verdict: ReadsVerdict | None) -> tuple
     if verdict is None:
         return None, "the reads were not checked (--check-reads)"
     if not verdict.stale and not verdict.enough:
-        return None, f"the reads could not be judged: {verdict.note}"
+        return None, f"the reads could not be checked: {verdict.note}"
     return float(verdict.stale) if threshold.aggregation == "count" else verdict.oldest_s or 0.0, ""
 
 

@@ -193,7 +193,7 @@ class _Parser:
             self._skip_spaces()
             at, word = self._at, self._take(_WORD)
             if not word:
-                raise self._error("a figure is expected, such as write.p(99)")
+                raise self._error("a metric is expected, such as write.p(99)")
             words.append((word, at))
             if not self._take("."):
                 break
@@ -202,8 +202,8 @@ class _Parser:
         if not name:
             if aggregation in BY_NAME:
                 allowed = ", ".join(BY_NAME[aggregation].shown_aggregations)
-                raise self._error(f"what of {aggregation} is not said: one of {allowed}, after a full stop")
-            raise self._error(f"a metric and a full stop must stand before it; {_known('', BY_NAME)}", start)
+                raise self._error(f"{aggregation} needs an aggregation after a dot: one of {allowed}")
+            raise self._error(f"it must follow a metric and a dot; {_known('', BY_NAME)}", start)
         metric = BY_NAME.get(name)
         if metric is None:
             raise self._error(f"there is no metric {shown(name)}; {_known(name, BY_NAME)}", start)
@@ -267,7 +267,7 @@ class _Parser:
         allowed = tuple(_TIMES) if times else ("%",) if measured_in is Unit.SHARE else ()
         if unit and unit not in allowed:
             of = f"one of {', '.join(allowed)}" if len(allowed) > 1 else allowed[0] if allowed else "none"
-            raise self._error(f"{shown(unit)} is no unit of this figure; its unit is {of}", self._at - len(unit))
+            raise self._error(f"{shown(unit)} is not a unit of this metric; its unit is {of}", self._at - len(unit))
         if measured_in is Unit.SECONDS and not unit:
             raise self._error(f"a time needs its unit: {', '.join(_TIMES)}", at)
         if measured_in is Unit.SHARE and amount > (100 if unit else 1):
@@ -280,7 +280,7 @@ class _Parser:
         abort = bool(self._take("abort"))
         self._skip_spaces()
         if self._at < len(self._text):
-            raise self._error("nothing but abort may stand here")
+            raise self._error("only abort is allowed here")
         return abort
 
 

@@ -10,19 +10,19 @@ from confman_tui.results.thresholds.metrics import METRICS
 
 _WIDTH = 100
 _ABOUT = (
-    "A threshold is what must hold of a run; the program exits with 9 where one is broken, or where there was nothing "
-    "to judge it by: [SCENARIO:] METRIC.AGGREGATION[WINDOW] OPERATOR NUMBER[UNIT] [abort]",
+    "A threshold is a pass/fail criterion for a run; the exit code is 9 if one fails or has no data: [SCENARIO:] "
+    "METRIC.AGGREGATION[WINDOW] OPERATOR NUMBER[UNIT] [abort]",
     "Examples: 'write.p(99)<50ms', 'read.rps>1000', 'failures.rate<1%', 'unavailable.max<5s', 'elections.count==0', "
     "'lost.count==0', 'write-10u: write.p(99)[10s]<80ms abort'",
     f"Operators: {' '.join(OPERATORS)}. Units of times: us, ms, s (a latency without a unit is in ms, as in k6); of "
     "shares: %, or less than 1.",
-    f"[10s] judges the last ten whole seconds, each second anew (1 to {LONGEST_WINDOW_S}); nothing is judged before "
-    "there were as many, and at the end it is broken if any such window broke it.",
-    "abort ends the run, its repeats and its series once it is broken; other scenarios go on. Averages, percentiles "
-    f"and rates over the whole run are not judged in its first {SETTLES_S:g} s, and counts that are to be reached not "
-    "before its end.",
-    'Without a scenario it is for all that can have such figures. In the settings file: threshold = "…" or an array, '
-    'or a table [threshold] with a line for each scenario, or all: write-10u = ["write.p(99)<50ms"]',
+    f"[10s] checks a sliding window of ten seconds, once per second (1 to {LONGEST_WINDOW_S}); checking starts with "
+    "the first full window, and the threshold fails if any window fails.",
+    "abort ends the run, its repeats and its series as soon as it fails; other scenarios continue. Averages, "
+    f"percentiles and rates over the whole run are not checked in its first {SETTLES_S:g} s, and minimum counts only "
+    "at its end.",
+    'Without a scenario it applies to every scenario that has the metric. In the settings file: threshold = "…" or '
+    'an array, or a table [threshold] with a line for each scenario, or all: write-10u = ["write.p(99)<50ms"]',
 )
 
 

@@ -170,7 +170,7 @@ class LiveThresholds:
         if not windows.full:
             why = f"no window was full, the run lasted {self._seconds:.1f} s"
         elif windows.empty:
-            why = f"nothing to judge in {windows.empty} of {windows.full} windows"
+            why = f"nothing to check in {windows.empty} of {windows.full} windows"
         return judged(threshold, windows.worst if not why else None, why)
 
     def _over_run(

@@ -93,7 +93,7 @@ METRICS: tuple[Metric, ...] = (
     _failures("write.failures", Of.WRITES, "writes that failed"),
     Metric(
         "unavailable",
-        "stretches in which no write was acknowledged; without any, 0 s",
+        "write downtime: periods with no acknowledged write (0 s if none)",
         Family.OUTAGES,
         Of.ALL,
         _trend(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
@@ -105,17 +105,17 @@ METRICS: tuple[Metric, ...] = (
         Of.ALL,
         dict.fromkeys(("count", *CAUSES), Unit.COUNT),
     ),
-    _step("detect", "detected_s", "until the leader's loss could be known"),
-    _step("serving", "serving_s", "until a node said that it leads"),
+    _step("detect", "detected_s", "until the loss of the leader was detected"),
+    _step("serving", "serving_s", "until a new leader was serving"),
     _step("agree", "agree_s", "until all live nodes named the new leader"),
     _step("first_write", "first_write_s", "until a write was acknowledged again"),
     _step("recovery", "recover90_s", "until throughput was back at 90 %"),
     _verdict("lost", "lost", "acknowledged writes that are missing or differ on a majority"),
-    _verdict("diverged", "diverged", "acknowledged writes that differ on a node for good"),
-    _verdict("phantom", "phantom", "refused writes that are there all the same"),
+    _verdict("diverged", "diverged", "acknowledged writes that permanently differ on a node"),
+    _verdict("phantom", "phantom", "rejected writes that were applied"),
     _verdict("writes.stale", "stale", "acknowledged writes that a node showed late, within 5 s"),
-    _verdict("writes.unknown", "unknown", "writes without a clear answer"),
-    _verdict("writes.acknowledged", "acknowledged", "acknowledged writes, the probe's too"),
+    _verdict("writes.unknown", "unknown", "indeterminate writes"),
+    _verdict("writes.acknowledged", "acknowledged", "acknowledged writes, including the probe's"),
     Metric(
         "reads.stale",
         "stale reads of --check-reads: the age of the oldest (max; without any, 0 s), their number",
@@ -123,7 +123,9 @@ METRICS: tuple[Metric, ...] = (
         Of.ALL,
         {"max": Unit.SECONDS, "count": Unit.COUNT},
     ),
-    Metric("not_started", "requests of an open loop that never began", Family.SCHEDULE, Of.ALL, {"count": Unit.COUNT}),
+    Metric(
+        "not_started", "requests of an open loop that were never sent", Family.SCHEDULE, Of.ALL, {"count": Unit.COUNT}
+    ),
     Metric("late", "how late an open loop's requests began", Family.SCHEDULE, Of.ALL, {"max": Unit.SECONDS}),
 )
 BY_NAME: dict[str, Metric] = {metric.name: metric for metric in METRICS}

@@ -13,6 +13,12 @@ GLYPHS = {
     ThresholdState.UNKNOWN: "✖",
     ThresholdState.OPEN: "…",
 }
+STATE_LABELS = {
+    ThresholdState.HELD: "passed",
+    ThresholdState.BROKEN: "failed",
+    ThresholdState.UNKNOWN: "unknown",
+    ThresholdState.OPEN: "not yet",
+}
 _MOST_DIGITS = 9
 
 
@@ -53,34 +59,34 @@ def _digits(value: float, digits: int) -> str:
 def present_words(threshold: ThresholdResult) -> str:
     """The present value, if there is one: ``48.1 ms``, ``not yet``, ``unknown``."""
     if threshold.value is None:
-        return str(threshold.state)
+        return STATE_LABELS[threshold.state]
     words = value_words(threshold.value, threshold.unit, threshold.limit)
     return f"not yet ({words})" if threshold.state is ThresholdState.OPEN else words
 
 
 def state_words(threshold: ThresholdResult) -> str:
-    """``broken at 61.2 ms (why)``."""
+    """``failed at 61.2 ms (why)``."""
     why = f" ({one_line(threshold.why)})" if threshold.why else ""
-    return f"{'broken at ' * (threshold.state is ThresholdState.BROKEN)}{present_words(threshold)}{why}"
+    return f"{'failed at ' * (threshold.state is ThresholdState.BROKEN)}{present_words(threshold)}{why}"
 
 
 def threshold_line(threshold: ThresholdResult) -> str:
-    """``✖ write.p(99)<50ms: broken at 61.2 ms (why)``."""
+    """``✖ write.p(99)<50ms: failed at 61.2 ms (why)``."""
     return f"{GLYPHS[threshold.state]} {one_line(threshold.expression)}: {state_words(threshold)}"
 
 
 def failure_words(threshold: ThresholdResult) -> str:
-    """Why a run fails for a threshold: ``threshold write.p(99)<50ms is broken: 61.2 ms``."""
+    """Why a run fails for a threshold: ``threshold write.p(99)<50ms failed: 61.2 ms``."""
     name = one_line(threshold.expression)
     if threshold.state is ThresholdState.UNKNOWN:
         return f"threshold {name} is unknown: {one_line(threshold.why)}"
     why = f", {one_line(threshold.why)}" if threshold.why else ""
     ended = ", and ended the run" if threshold.aborted else ""
-    return f"threshold {name} is broken: {present_words(threshold)}{why}{ended}"
+    return f"threshold {name} failed: {present_words(threshold)}{why}{ended}"
 
 
 def count_words(thresholds: Sequence[ThresholdResult]) -> str:
-    """``3 thresholds held``, or ``1 of 3 thresholds broken``; during a run, the state so far. Empty without any."""
+    """``3 thresholds passed``, or ``1 of 3 thresholds failed``; during a run, the state so far. Empty without any."""
     if not thresholds:
         return ""
     whole = len(thresholds)
@@ -89,11 +95,13 @@ def count_words(thresholds: Sequence[ThresholdResult]) -> str:
     for state in (ThresholdState.BROKEN, ThresholdState.UNKNOWN):
         number = sum(threshold.state is state for threshold in thresholds)
         if number:
-            parts.append(f"{number} of {whole} {many} {state}" if whole > 1 else f"threshold {state}")
+            parts.append(
+                f"{number} of {whole} {many} {STATE_LABELS[state]}" if whole > 1 else f"threshold {STATE_LABELS[state]}"
+            )
     if parts:
         return ", ".join(parts)
     held = sum(threshold.state is ThresholdState.HELD for threshold in thresholds)
-    return f"{held} {many} held" if held == whole else f"{held} of {whole} {many} held so far"
+    return f"{held} {many} passed" if held == whole else f"{held} of {whole} {many} passing"
 
 
 def threshold_lines(results: Sequence[ScenarioResult]) -> list[str]:

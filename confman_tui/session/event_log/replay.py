@@ -24,7 +24,7 @@ from confman_tui.session.events import Event, Level, NoticeGiven, Sink
 
 SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)
 """Seconds of the recording per second."""
-REFUSED = "This is a replay: there is no cluster here to do that to."
+REFUSED = "This is a replay: it is not connected to a cluster."
 LONGEST_IDLE_S = 86_400.0
 """A period of this length without any event means that a time is damaged."""
 

@@ -62,8 +62,8 @@ class ElectionStrain:
         late = span.appends if span.appends.slowest_over_ms >= SLOW_MS else None
         parts = [
             *(_slow_words("a heartbeat round", strain.slow_heartbeats)),
-            *(_slow_words("a follower's answer to a heartbeat", late)),
-            *(_slow_words("a flush to the disk", strain.slow_flushes)),
+            *(_slow_words("a follower's heartbeat response", late)),
+            *(_slow_words("a WAL fsync", strain.slow_flushes)),
             *(["a snapshot was taken"] if strain.snapshot_bytes else []),
         ]
         return f"on {name} {' and '.join(parts)}, in the {span.until - span.since:.0f} s around it" if parts else ""

@@ -204,5 +204,5 @@ def _age(stale: StaleRead) -> float:
 
 
 def _with_dropped(verdict: ReadsVerdict, dropped: int) -> ReadsVerdict:
-    words = f"{dropped:,} further operations were not kept and not judged"
+    words = f"{dropped:,} further operations were not recorded or checked"
     return replace(verdict, enough=False, note=f"{verdict.note}; {words}" if verdict.note else words)

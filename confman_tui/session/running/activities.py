@@ -114,7 +114,7 @@ class Activities:
             return
         if task.cancelled() or error is not None:
             assert self._latest is not None
-            self._drop_waiting("the data is not there" if self._latest.preparing else f"{self._latest.name} failed")
+            self._drop_waiting("the data is not seeded" if self._latest.preparing else f"{self._latest.name} failed")
         else:
             waiting, self._waiting = self._waiting, ()
             self.begin(_running(waiting))

@@ -56,7 +56,7 @@ def change_rate(session: Session, factor: float) -> None:
     """Multiply the rate of the present open loop, within the limits of ``--rate``; without one, a notice says why
     not."""
     if session.run is None or not session.run.change_rate(factor):
-        session.notice("no run with a rate goes on, so there is none to change", Level.WARNING)
+        session.notice("no fixed-rate run is in progress", Level.WARNING)
 
 
 async def choose_tier(session: Session, tier: str) -> None:
@@ -93,7 +93,7 @@ async def put_back(session: Session) -> None:
     else:
         await session.seed()
     if not session.stopping():
-        session.notice(f"the data is as it was seeded: {len(dataset.keys):,} entries")
+        session.notice(f"the data is as it was seeded: {len(dataset.keys):,} keys")
     session.rest()
 
 

@@ -243,7 +243,7 @@ class _Rounds:
         elif election is None:
             reason = "no election was seen"
         elif too_uncertain(election):
-            reason = f"too few writes to judge: their outage is known to ± {election.write_uncertainty_s:.1f} s only"
+            reason = f"too few writes to measure: their outage is known to ± {election.write_uncertainty_s:.1f} s only"
         until = 0.0
         if election is not None:
             until = max(election.first_write_s or 0.0, election.recover90_s or 0.0)

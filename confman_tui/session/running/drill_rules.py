@@ -109,16 +109,16 @@ def drill_verdict(
         for round_ in counted
         if round_.election is not None and round_.election.without_writes_s is not None
     ]
-    parts = [f"{len(counted)} of {plan.rounds} rounds judged" + (" (stopped)" if stopped else "")]
+    parts = [f"{len(counted)} of {plan.rounds} rounds checked" + (" (stopped)" if stopped else "")]
     if gaps:
-        parts.append(f"without writes for {median(gaps):.2f} s in the median, {max(gaps):.2f} s at most")
+        parts.append(f"write downtime median {median(gaps):.2f} s, max {max(gaps):.2f} s")
     unavailable = _unavailable(rounds, counted, gaps, plan, unrecovered)
     if plan.max_unavailable_s is not None and not unavailable:
         parts.append(f"the limit of {plan.max_unavailable_s:g} s held")
     unavailable += [gone] if gone is not None else []
     reasons = [ExitReason(EXIT_UNAVAILABLE, f"{DRILL_NAME}: {text}") for text in unavailable]
     if not counted:
-        reasons.append(ExitReason(EXIT_NO_SUCCESS, f"{DRILL_NAME}: no round could be judged"))
+        reasons.append(ExitReason(EXIT_NO_SUCCESS, f"{DRILL_NAME}: no round could be checked"))
     if verification is not None:
         reasons += [replace(one, text=f"{DRILL_NAME}: {one.text}") for one in of_writes(verification)]
     return "; ".join([*parts, *unavailable, _of_writes(verification)]), reasons
@@ -153,6 +153,6 @@ def _of_writes(verification: Verification | None) -> str:
     if verification.failed:
         return broken_words(verification)
     if not verification.judged:
-        return f"writes not judged ({verification.note})" if verification.missed else "writes not verified"
+        return f"writes not verified ({verification.note})" if verification.missed else "writes not verified"
     words = "no acknowledged write lost" if not verification.stale else f"{verification.stale} stale writes"
     return words + among * (verification.checked < verification.acknowledged)

@@ -165,7 +165,7 @@ async def _prepare(session: Session, scenario: Scenario, step: Step | None, numb
     if leader is None or session.stopping():
         return None
     if cluster.monitor.alert:
-        session.notice(f"{scenario.name} starts in a few seconds: nodes are still watched closely, which slows them")
+        session.notice(f"{scenario.name} starts in a few seconds: waiting for fast polling to end")
         await cluster.monitor.wait_until_calm(CALM_WITHIN_S, session.stopping)
     plan = plan_for(session, scenario, step)
     run = await new_run(session, plan, step.stem if step is not None else "", _schedule(session, plan, step))

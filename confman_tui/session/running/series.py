@@ -45,7 +45,7 @@ class EntriesInTheWayError(UsageError):
         """Args: held: entries on the cluster. seeded: the seeded ones among them; the others were written later or by
         other programs."""
         super().__init__(
-            f"--entries: the cluster holds {held:,} entries already, more than each size asked for; name a larger one"
+            f"--entries: the cluster holds {held:,} keys already, more than every requested size; name a larger one"
         )
         self.held = held
         self.seeded = seeded
@@ -231,7 +231,7 @@ async def _sweep(session: Session) -> None:
                 if held > TOO_MANY * size:
                     keeper.leave_out(size)
                     left_out.append(f"{size:,}")
-                    too_many = f"entries are left out: the cluster holds {held:,} already"
+                    too_many = f"keys are skipped: the cluster holds {held:,} already"
                     continue
                 if left_out:
                     which = " and ".join(", ".join(left_out).rsplit(", ", 1))
@@ -254,7 +254,7 @@ async def _sweep(session: Session) -> None:
 async def _remove_entries(session: Session) -> None:
     """Remove the sweep's entries, even after a stop; not at the program's end, which removes everything."""
     if not session.interrupted:
-        session.phase(Phase.CLEANING, "the entries of the sweep")
+        session.phase(Phase.CLEANING, "the sweep's keys")
         await session.cluster.dataset.remove_filled()
 
 
@@ -275,7 +275,7 @@ def _with_size(result: ScenarioResult, size: int) -> ScenarioResult:
     if abs(off - size) <= max(OFF_BY_LEAST, OFF_BY_SHARE * size):
         return result
     why = "others wrote" if off > size else "others removed some"
-    note = f"ran with {off:,} entries, not {size:,}: {why} meanwhile"
+    note = f"ran with {off:,} keys, not {size:,}: {why} meanwhile"
     return replace(result, note="; ".join(filter(None, [result.note, note])))
 
 

@@ -188,7 +188,7 @@ class ScenarioRun:
         rate = round(min(MAX_RATE, max(MIN_RATE, before * factor)), 6)
         at = self._clock()
         if rate == before:
-            self._emit(NoticeGiven(Level.WARNING, f"{rate:g} requests/s is as far as the rate goes", at))
+            self._emit(NoticeGiven(Level.WARNING, f"{rate:g} requests/s is the limit of --rate", at))
             return True
         self._engine.set_rate(rate)
         self._rate = rate
@@ -377,7 +377,7 @@ class ScenarioRun:
         self.keep(result if own is None else self._with_troubles(replace(own, run_id=result.run_id)))
         invalid = self.outcome.invalid if self.outcome is not None else ""
         if invalid and not again:
-            text = f"{self.plan.scenario}: the figures are invalid: {invalid}"
+            text = f"{self.plan.scenario}: the results are invalid: {invalid}"
             self._emit(NoticeGiven(Level.ERROR, text, self._clock()))
         return result
 

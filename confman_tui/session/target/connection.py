@@ -227,7 +227,7 @@ class Connection:
                 ``--wait``, or the key was refused.
         """
         if self.insecure:
-            text = "--insecure: certificates of nodes are not checked, so anyone in between can read the API key"
+            text = "--insecure: certificates of nodes are not checked, so a man in the middle can read the API key"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
         with contextlib.suppress(StoppedError):
             await unless_stopped(self._begin(), self._stop)

@@ -49,7 +49,7 @@ class ExistingData(Dataset):
                 progress(number, len(self.namespaces))
                 found = await unless_stopped(self._keys_of(name, MOST_KEYS - len(keys)), self._stop)
                 if not found:
-                    raise ClusterError(f"--namespace {name}: the cluster holds no entry in it")
+                    raise ClusterError(f"--namespace {name}: the cluster has no keys in it")
                 keys += found
         self.seeded = not self._stop.is_set()
         self.keys = tuple(keys) if self.seeded else ()
@@ -78,7 +78,7 @@ class ExistingData(Dataset):
 
     async def fill(self, count: int) -> None:
         """Raises UsageError."""
-        raise UsageError("--read-only: no entries are added")
+        raise UsageError("--read-only: no keys are added")
 
     async def remove_filled(self) -> None:
         """Does nothing: no entries were added."""

@@ -74,12 +74,12 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
         raise UsageError(f"--user is for systems with users; these nodes are {facts.title}, which takes an API key")
     if settings.consistency and settings.consistency not in facts.consistencies:
         offered = f"offer {' or '.join(facts.consistencies)}"
-        alone = "decide by themselves how fresh reads are; leave it out"
+        alone = "have no consistency option; leave it out"
         raise UsageError(f"--consistency: {facts.title}'s nodes {offered if facts.consistencies else alone}")
     largest = max((settings.payload_bytes, *settings.payload_steps))
     if largest > facts.largest_value and not (facts.compresses and (demo or settings.payload_kind == "json")):
         raise UsageError(
-            f"--payload: {size_words(largest)} is too much; {facts.title} takes {size_words(facts.largest_value)}"
+            f"--payload: {size_words(largest)} is too large; {facts.title} takes {size_words(facts.largest_value)}"
         )
     access = Access(facts.name, Account.of(settings.user, settings.password), settings.consistency or "")
     return ClusterFound(nodes, access, found.version if found is not None else "", found is None and known is None)

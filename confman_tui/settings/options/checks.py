@@ -20,8 +20,8 @@ class CheckOptions:
     thresholds: tuple[str, ...] = _option(
         "--threshold EXPR",
         WATCHES,
-        "what must hold of a run, else exit with 9; again for more: 'write.p(99)<50ms', 'write-10u: failures.rate<1%', "
-        "'unavailable.max<5s abort'; off: none (--help-thresholds lists all that can be demanded)",
+        "pass/fail criterion, exit code 9 if it fails (repeatable): 'write.p(99)<50ms', 'write-10u: "
+        "failures.rate<1%', 'unavailable.max<5s abort'; off: none (--help-thresholds lists the metrics)",
         values.threshold,
         many=True,
         listed=True,
@@ -43,7 +43,7 @@ class CheckOptions:
     late_s: float = _option(
         "--late TIME",
         MAKES_LOAD,
-        "refused writes are read once more when the program ends; not sooner than this after the last was refused",
+        "minimum wait after the last rejected write before the final check that none was applied",
         values.seconds(0.0, 3600.0, "0 to 1 h", zero=True),
         "0s",
     )
@@ -51,8 +51,8 @@ class CheckOptions:
     check_reads: str | None = _option(
         "--check-reads [off|on|strict]",
         MAKES_LOAD,
-        "registers of their own are written and read from every node beside a run, and what was read is judged: stale, "
-        "or explained by no order of the writes (strict: exit with 10 then); default: on in drills, else off",
+        "write and read test registers on every node during a run, and check for stale reads and linearizability "
+        "(strict: exit code 10 on a violation); default: on in drills, else off",
         values.choice(("off", "on", "strict")),
         bare="on",
     )
@@ -60,14 +60,14 @@ class CheckOptions:
     register_reads: float = _option(
         "--register-reads N",
         MAKES_LOAD,
-        "with --check-reads: reads per second of each node, 0.1 to 200; four times as many in trouble",
+        "with --check-reads: reads per second of each node, 0.1 to 200; four times as many during incidents",
         values.per_second(0.1, 200.0, "3"),
         "3",
     )
     register_writes: float = _option(
         "--register-writes N",
         MAKES_LOAD,
-        "with --check-reads: writes per second, 0.1 to 200; four times as many in trouble",
+        "with --check-reads: writes per second, 0.1 to 200; four times as many during incidents",
         values.per_second(0.1, 200.0, "1.5"),
         "1.5",
     )

@@ -23,12 +23,12 @@ _option = partial(setting, "cluster")
 class ClusterOptions:
     """Fields of `confman_tui.settings.options.Settings`."""
 
-    host: str = _option("--host URL", NEEDS_CLUSTER, "entry of the cluster", values.urls, "http://127.0.0.1:6100")
+    host: str = _option("--host URL", NEEDS_CLUSTER, "first endpoint to contact", values.urls, "http://127.0.0.1:6100")
     """The entry as it was written; `confman_tui.clients.addresses` makes addresses of it."""
     nodes: str | None = _option(
         "--nodes URL,URL,URL",
         NEEDS_CLUSTER | {WORKER},
-        "addresses of all nodes, one to nine (default: ports 6100, 6200 and 6300 on the entry's host)",
+        "addresses of all nodes, one to nine (default: ports 6100, 6200 and 6300 on the host of --host)",
         values.urls,
         listed=True,
     )
@@ -36,7 +36,8 @@ class ClusterOptions:
     api_key: str = _option(
         "--api-key KEY",
         NEEDS_CLUSTER | {WORKER},
-        "API key (default: Confman's development key); others here can read a flag, so prefer CONFMAN_BENCH_API_KEY",
+        "API key (default: Confman's development key); other users can see command lines, so prefer "
+        "CONFMAN_BENCH_API_KEY",
         values.api_key,
         "confman_dev_abc123",
         secret=True,
@@ -45,14 +46,14 @@ class ClusterOptions:
     system: str = _option(
         "--system SYSTEM",
         NEEDS_CLUSTER | {DEMO},
-        f"what the nodes are: {', '.join(SYSTEMS)}, or auto, which asks them",
+        f"the cluster's system: {', '.join(SYSTEMS)}, or auto to detect it",
         values.choice((AUTO, *SYSTEMS)),
         AUTO,
     )
     user: str | None = _option(
         "--user NAME",
         NEEDS_CLUSTER | {WORKER},
-        "user of an etcd with users; the password comes from CONFMAN_BENCH_PASSWORD or the settings file",
+        "etcd user name; the password comes from CONFMAN_BENCH_PASSWORD or the settings file",
         values.text,
     )
     """None: no user."""
@@ -70,7 +71,7 @@ class ClusterOptions:
     cert_file: Path | None = _option(
         "--cert FILE",
         NEEDS_CLUSTER | {WORKER},
-        "this program's own certificate, in PEM, for nodes that want one; its key with --key",
+        "client certificate (PEM) for mutual TLS; see --key",
         values.file,
     )
     key_file: Path | None = _option(
@@ -82,21 +83,21 @@ class ClusterOptions:
     consistency: str | None = _option(
         "--consistency KIND",
         MAKES_LOAD,
-        "what reads ask for, where the system lets them choose: linearizable (the default) or serializable (etcd), "
-        "consistent (the default), default or stale (Consul)",
+        "read consistency: linearizable (the default) or serializable (etcd), consistent (the default), default or "
+        "stale (Consul)",
         values.choice(tuple(dict.fromkeys(kind for one in SYSTEMS.values() for kind in one.facts.consistencies))),
     )
     """None: the system's default."""
     ca_file: Path | None = _option(
         "--ca-file FILE",
         NEEDS_CLUSTER | {WORKER},
-        "CAs to trust, in PEM, where addresses begin with https (default: SSL_CERT_FILE, else those of this machine)",
+        "CA bundle (PEM) for https endpoints (default: SSL_CERT_FILE, else those of this machine)",
         values.file,
     )
     insecure: bool = _option(
         "--insecure",
         NEEDS_CLUSTER | {WORKER},
-        "don't check certificates of nodes: anyone in between can read the API key",
+        "don't check certificates of nodes: a man in the middle can read the API key",
     )
     wait_s: float = _option(
         "--wait TIME",
@@ -109,30 +110,28 @@ class ClusterOptions:
     request_timeout_s: float | None = _option(
         "--request-timeout TIME",
         MAKES_LOAD,
-        "how long a request of the load may be without an answer before it is a timeout, 0.1 s to 120 s (default: "
+        "timeout of each load request, 0.1 s to 120 s (default: "
         + ", ".join(f"{one.facts.title} {one.facts.request_timeout_s:g}s" for one in SYSTEMS.values())
         + "); seeding and cleaning wait for a minute",
         values.seconds(0.1, 120.0, "0.1 s to 120 s"),
     )
     """None: the system's own."""
-    poll_s: float = _option(
-        "--poll TIME", WATCHES, "interval of the health polls while all is well, 20 ms to 10 s", _poll, "250ms"
-    )
+    poll_s: float = _option("--poll TIME", WATCHES, "health polling interval, 20 ms to 10 s", _poll, "250ms")
     poll_alert_s: float = _option(
         "--poll-alert TIME",
         WATCHES,
-        "their interval from the first sign of trouble until all is well again; never longer than --poll",
+        "health polling interval during incidents; never longer than --poll",
         _poll,
         "50ms",
     )
     poll_timeout_s: float = _option(
-        "--poll-timeout TIME", WATCHES, "a node whose status takes longer counts as not answering", _poll, "390ms"
+        "--poll-timeout TIME", WATCHES, "a node whose status takes longer counts as unresponsive", _poll, "390ms"
     )
     probe_s: float | None = _option(
         "--probe auto|off|TIME",
         MAKES_LOAD,
-        "small writes that show whether writing works: auto (one a second when idle, none in a calm run, 20 a second "
-        "in trouble), off, or one whenever none was started for TIME",
+        "small writes that measure write downtime: auto (1/s when idle, none in a healthy run, 20/s during "
+        "incidents), off, or one whenever none was started for TIME",
         values.probe(0.01, 10.0, "auto, off (or 0), or 10 ms to 10 s"),
         "auto",
     )
@@ -141,5 +140,5 @@ class ClusterOptions:
     no_metrics: bool = _option(
         "--no-metrics",
         WATCHES,
-        "do not read the nodes' own metrics (/metrics, every 5 s, every second in trouble)",
+        "do not read the nodes' own metrics (/metrics, every 5 s, every second during incidents)",
     )

@@ -27,7 +27,7 @@ class DataOptions:
     entries: tuple[int, ...] = _option(
         "--entries N,N…",
         BENCH_OR_SWEEP,
-        f"entries that the cluster holds at each step of a sweep, 1 to {values.MAX_ENTRIES}",
+        f"number of keys at each step of a sweep, 1 to {values.MAX_ENTRIES}",
         values.ascending(values.integer(1, values.MAX_ENTRIES), "100,1000,5000"),
         "100,1000,5000,10000",
         listed=True,
@@ -36,7 +36,7 @@ class DataOptions:
     payload_bytes: int = _option(
         "--payload SIZE[,SIZE…]",
         MAKES_LOAD,
-        "size of a written value: 1 byte to 50 MB; 1KB is 1,024 bytes; several: a series",
+        "size of a written value: 1 byte to 50 MB; 1KB is 1,024 bytes; a list runs a series",
         values.ascending(values.payload, "10,1KB,100KB,1MB"),
         "1KB",
         listed=True,
@@ -52,12 +52,12 @@ class DataOptions:
         values.choice(tuple(PayloadKind)),
         PayloadKind.RANDOM.value,
     )
-    fresh: bool = _option("--fresh", BENCH_ONLY, "put the data back to the seeded state before each scenario")
+    fresh: bool = _option("--fresh", BENCH_ONLY, "reset the data to the seeded state before each scenario")
     no_cleanup: bool = _option("--no-cleanup", MAKES_LOAD, "keep the benchmark's data in the cluster")
     namespaces: tuple[str, ...] = _option(
         "--namespace NAME",
         BENCH_ONLY,
-        "with --read-only: read the entries that the cluster holds in it; again for more",
+        "with --read-only: read the existing keys of this namespace (repeatable)",
         values.namespace,
         many=True,
         listed=True,
@@ -66,5 +66,5 @@ class DataOptions:
     read_only: bool = _option(
         "--read-only",
         BENCH_ONLY,
-        "nothing is seeded, written, probed or cleaned: only scenarios that read, on the entries of --namespace",
+        "nothing is seeded, written, probed or cleaned: only scenarios that read, on the keys of --namespace",
     )

@@ -20,13 +20,13 @@ class DemoOptions:
     demo: bool = _option(
         "--demo",
         MAKES_LOAD,
-        "start a Raft cluster of its own on this machine and use it; with --system etcd, three nodes of real etcd",
+        "start a local demo cluster and use it; with --system etcd, three nodes of real etcd",
     )
     """True for the command ``demo`` too."""
     etcd: Path | None = _option(
         "--etcd FILE",
         MAKES_LOAD | {DEMO},
-        "etcd's program, for --demo --system etcd (default: the one on the PATH)",
+        "etcd binary for --demo --system etcd (default: the one on the PATH)",
         values.file,
     )
     demo_nodes: int = _option(
@@ -53,6 +53,6 @@ class DemoOptions:
     demo_fsync: bool = _option(
         "--demo-fsync",
         MAKES_LOAD | {DEMO},
-        "a node's journal, term and vote are on the disk before they count (default: with the kernel, which survives "
-        "the death of every node, but no loss of power)",
+        "fsync each node's log, term and vote before acknowledging (default: not fsynced, which survives process "
+        "crashes but not power loss)",
     )

@@ -27,9 +27,9 @@ class FaultOptions:
     fault_cmd: str | None = _option(
         "--fault-cmd CMD",
         BENCH_OR_DRILL,
-        "does faults on nodes elsewhere, as 'ssh {host} sudo systemctl kill -s {signal} etcd'. {signal}: KILL, STOP or "
-        "CONT; {fault}: kill, restart, pause, resume, isolate or heal; the node: {host}, {port}, {number} from 1, "
-        "{index} from 0, {name} as it calls itself",
+        "command that injects faults on remote nodes, such as 'ssh {host} sudo systemctl kill -s {signal} etcd'. "
+        "{signal}: KILL, STOP or CONT; {fault}: kill, restart, pause, resume, isolate or heal; the node: {host}, "
+        "{port}, {number} from 1, {index} from 0, {name} as it calls itself",
         fault_means.fault_command,
         repr=False,
     )
@@ -38,15 +38,15 @@ class FaultOptions:
         "restart", "starts a killed node of your own cluster again; {port} stands for its port"
     )
     pause_cmd: str | None = _command("pause", "pauses a node")
-    resume_cmd: str | None = _command("resume", "ends that; also run when the program ends, whatever happens")
+    resume_cmd: str | None = _command("resume", "undoes that; also run when the program ends, whatever happens")
     isolate_cmd: str | None = _command("isolate", "cuts a node off from the others")
-    heal_cmd: str | None = _command("heal", "ends that; also run when the program ends, whatever happens")
+    heal_cmd: str | None = _command("heal", "undoes that; also run when the program ends, whatever happens")
     faults: str | None = _option(
         "--faults SCHEDULE",
         BENCH_ONLY,
-        "what is done to nodes in each run, and when: 'kill leader @10s for 8s; pause follower @20s for 5s; revive all "
-        "@30s', @FILE (a file with that), or random:N; kill, pause, on the demo cluster isolate, mute, deafen, slow … "
-        "by TIME, lose N% to …; leader, follower, majority, node:N",
+        "fault schedule for each run: 'kill leader @10s for 8s; pause follower @20s for 5s; revive all @30s', @FILE "
+        "(a file with that), or random:N; kill, pause, on the demo cluster isolate, mute, deafen, slow … by TIME, "
+        "lose N% to …; leader, follower, majority, node:N",
         fault_schedule.from_setting,
         flag_only=True,
     )
@@ -63,15 +63,15 @@ class FaultOptions:
     fault: str = _option(
         "--fault KIND",
         BENCH_OR_DRILL,
-        "what is done to the leader: kill, pause, isolate (on the demo cluster or by --isolate-cmd) or, on the demo "
-        "cluster only, mute (not heard), deafen (does not hear), slow (by 200ms) or lose (20%)",
+        "fault to inject on the leader: kill, pause, isolate (on the demo cluster or by --isolate-cmd) or, on the "
+        "demo cluster only, mute (not heard), deafen (does not hear), slow (by 200ms) or lose (20%)",
         values.choice([kind.value for kind in HURTING]),
         FaultKind.KILL.value,
     )
     max_unavailable_s: float | None = _option(
         "--max-unavailable TIME",
         BENCH_OR_DRILL,
-        "exit with 4 when writes were impossible for longer in any round",
+        "exit with 4 if write downtime exceeds this in any round",
         values.seconds(0.0, 3600.0, "more than 0 and at most 1 h"),
     )
     """None: no limit."""

@@ -18,13 +18,13 @@ class GeneralOptions:
     yes: bool = _option(
         "--yes",
         MAKES_LOAD | {CLEAN, RUNS},
-        "do what is only done when confirmed: seed more than 2 GB into each node, or run your commands for faults",
+        "confirm seeding more than 2 GB per node, and running your fault commands",
         flag_only=True,
     )
     clean_tier: str | None
     """The only tier that ``clean`` removes; None: all tiers."""
     print_config: bool = _option(
-        "--print-config", EVERY_COMMAND, "show the settings in force and where each comes from", flag_only=True
+        "--print-config", EVERY_COMMAND, "show the effective settings and where each comes from", flag_only=True
     )
     keys: Mapping[str, str]
     """Per binding id, its keys, separated by commas, from the settings file."""

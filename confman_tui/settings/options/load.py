@@ -21,8 +21,8 @@ class RunOptions:
     scenario_names: tuple[str, ...] = _option(
         "--scenario NAME",
         BENCH_ONLY | {RUNS},
-        f"with --headless: what to run, again for more: {', '.join(scenarios.names())}, all (default: the document's "
-        "five) or suite6 (the newer suite's: write-stress-10u third)",
+        f"with --headless: what to run (repeatable): {', '.join(scenarios.names())}, all (default: the default "
+        "scenarios) or suite6 (those and write-stress-10u)",
         values.text,
         many=True,
         listed=True,
@@ -43,16 +43,16 @@ class RunOptions:
     rate: float | None = _option(
         "--rate N",
         BENCH_OR_DRILL,
-        f"requests per second of all users together, {values.MIN_RATE:g} to {values.MAX_RATE:g}, sent on schedule "
-        "whatever the answers do; latency counts from when each was due (default: each user waits for its answer)",
+        f"requests per second of all users together, {values.MIN_RATE:g} to {values.MAX_RATE:g}, as an open loop; "
+        "latency counts from each request's scheduled time (default: closed loop)",
         values.rate,
     )
     """Requests per second of an open loop. None: closed loop."""
     reads: str = _option(
         "--reads WHERE",
         BENCH_OR_SWEEP,
-        "nodes that reads, and the writes of mixed runs, are sent to: all in turn from the entry on, the entry (as the "
-        "original suite does), the leader, or the followers (writes then go to the leader)",
+        "nodes that reads, and the writes of mixed runs, are sent to: all, entry (the --host endpoint), leader, or "
+        "followers (writes then go to the leader)",
         values.choice(tuple(Reads)),
         "all",
     )
@@ -76,7 +76,7 @@ class RunOptions:
     warmup_s: float = _option(
         "--warmup TIME",
         BENCH_OR_SWEEP,
-        "seconds before each run that its figures leave out",
+        "warm-up before each run, excluded from its results",
         values.whole_seconds(3600.0, "0 to 1 h"),
         "0s",
     )

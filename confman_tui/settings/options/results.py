@@ -34,13 +34,11 @@ class ResultOptions:
     output_dir: Path = _option(
         "--output-dir DIR",
         WATCHES | READS_RUNS,
-        "folder of the results, and of all kept runs under runs/",
+        "results folder, and of all saved runs under runs/",
         values.folder,
         "results",
     )
-    label: str | None = _option(
-        "--label TEXT", WATCHES | {RUNS}, "what the runs are called in the list of runs", values.label
-    )
+    label: str | None = _option("--label TEXT", WATCHES | {RUNS}, "label of the runs in the run history", values.label)
     """None: not named."""
     since: float | None = _option(
         "--since TIME",
@@ -53,8 +51,8 @@ class ResultOptions:
     reports: tuple[str, ...] = _option(
         "--report FORMAT",
         MAKES_LOAD,
-        "without a screen: a report in each run's folder, again for more: html, markdown, junit; Markdown is appended "
-        "to the file that GITHUB_STEP_SUMMARY names, too",
+        "headless: write a report in each run's folder (repeatable): html, markdown, junit; Markdown is appended to "
+        "the file that GITHUB_STEP_SUMMARY names, too",
         values.choice(REPORT_FORMATS),
         many=True,
         listed=True,
@@ -78,14 +76,14 @@ class ResultOptions:
     keep: int | None = _option(
         "--keep N",
         frozenset({RUNS}),
-        "prune: how many of the newest runs stay",
+        "prune: how many of the newest runs to keep",
         values.integer(0, 1_000_000),
         flag_only=True,
     )
     anyway: bool = _option(
         "--anyway",
         frozenset({COMPARE}),
-        "compare runs that are not comparable too (other machine, users, payload …), and say in what they differ",
+        "compare runs even if their conditions differ (other machine, users, payload …), and list the differences",
         flag_only=True,
     )
     fail_on: str | None = _option(
@@ -104,7 +102,7 @@ class ResultOptions:
         "`locust --csv-full-history`)",
     )
     results_only: bool = _option(
-        "--results-only", BENCH_ONLY, "show what is in the folder of the results, without a cluster", flag_only=True
+        "--results-only", BENCH_ONLY, "show the saved results, without a cluster", flag_only=True
     )
     json: bool = _option(
         "--json",

@@ -16,11 +16,11 @@ _option = partial(setting, "screen")
 class ScreenOptions:
     """Fields of `confman_tui.settings.options.Settings`."""
 
-    headless: bool = _option("--headless", BENCH_ONLY | {WATCH}, "no screen: progress on stderr, the table on stdout")
+    headless: bool = _option("--headless", BENCH_ONLY | {WATCH}, "no TUI: progress on stderr, summary on stdout")
     theme: str | None = _option(
         "--theme NAME",
         BENCH_ONLY | {REPLAY, EXPORT, WATCH},
-        "colours of the screen (default: as chosen last, else textual-dark)",
+        "colour theme (default: as chosen last, else textual-dark)",
         values.choice(THEMES),
     )
     """None: never chosen."""

@@ -20,14 +20,14 @@ class WorkerOptions:
     workers: int = _option(
         "--workers N",
         MAKES_LOAD,
-        f"processes of their own that make the load, 0 to {MAX_WORKERS}; 0: this program makes it itself",
+        f"number of load-generating processes, 0 to {MAX_WORKERS}; 0: generate load in-process",
         values.integer(0, MAX_WORKERS),
         "0",
     )
     expect_workers: int = _option(
         "--expect-workers N",
         MAKES_LOAD,
-        "wait for N workers from elsewhere (`confman-tui worker`), no longer than --wait",
+        "wait for N remote workers (`confman-tui worker`), no longer than --wait",
         values.integer(0, MAX_WORKERS),
         "0",
     )
@@ -47,8 +47,8 @@ class WorkerOptions:
     worker_token: str | None = _option(
         "--worker-token TOKEN",
         MAKES_LOAD | {WORKER},
-        "what workers prove that they were invited with: 128 random bits or more, in hex or base64 (default: made anew "
-        "and named with the line that invites them)",
+        "shared secret of master and workers: 128 random bits or more, in hex or base64 (default: generated, and "
+        "printed with the join command)",
         worker_token.parse,
         secret=True,
         env_only=True,

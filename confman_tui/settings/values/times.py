@@ -60,7 +60,7 @@ def seconds(
         if value == 0 and zero:
             return 0.0
         if not (value > 0 and low <= value <= high):
-            raise ValueError(f"{shown(text)} is outside what is allowed: {allowed}")
+            raise ValueError(f"{shown(text)} is out of range: {allowed}")
         return value
 
     return parse

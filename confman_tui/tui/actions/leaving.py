@@ -50,7 +50,7 @@ class LeavingActions(BaseApp):
             self.leave_at_once()
         elif self.state.busy:
             what = f"{self.state.running} is running" if self.state.running else f"{self.state.phase.value} goes on"
-            facts = (f"{what}. Quitting stops it, saves its figures so far and cleans up the data.",)
+            facts = (f"{what}. Quitting stops it, saves its results so far and cleans up the data.",)
             dialog = ConfirmDialog("Quit?", facts, "", "quit", q_is_yes=True)
             self.push_screen(dialog, lambda sure: self.leave() if sure else None)
         else:

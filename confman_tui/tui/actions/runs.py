@@ -70,7 +70,7 @@ class RunActions(BaseApp):
             if agreed:
                 self.session.seed_after_all(volume)
 
-        self.push_screen(ConfirmDialog("seed so much?", facts, "", "seed it"), on_answer)
+        self.push_screen(ConfirmDialog("seed this much data?", facts, "", "seed it"), on_answer)
 
     def action_put_back(self) -> None:
         """Put the data back to the seeded state."""

@@ -89,7 +89,7 @@ class ViewActions(BaseApp):
         """Copy the chosen line of the event log."""
         chosen = self.dashboard.log_pane.chosen
         if chosen is None:
-            self.say("No line is chosen.", "warning")
+            self.say("No line is selected.", "warning")
             return
         self.copy(chosen.plain, chosen.plain)
 
@@ -101,6 +101,6 @@ class ViewActions(BaseApp):
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_text(picture_with_blanks(self.export_screenshot(title="confman-tui")), encoding="utf-8")
         except OSError as error:
-            self.say(f"The picture could not be written to {target}: {error.strerror or error}", "error")
+            self.say(f"The screenshot could not be written to {target}: {error.strerror or error}", "error")
             return
-        self.say(f"Picture saved: {target}")
+        self.say(f"Screenshot saved: {target}")

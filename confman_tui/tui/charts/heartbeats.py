@@ -29,7 +29,7 @@ class HeartbeatPlot(TimePlot):
         }
         beats = [point for spans in found.values() for point in _levels(spans, "heartbeats", axis)]
         flushes = [
-            Line(role, f"flush {name_of(node, self.names)}", _levels(spans, "flushes", axis))
+            Line(role, f"fsync {name_of(node, self.names)}", _levels(spans, "flushes", axis))
             for (node, spans), role in zip(found.items(), _FLUSH_ROLES, strict=False)
         ]
         # the heartbeats last, so that no flush hides them

@@ -53,4 +53,4 @@ def removal(chosen: Sequence[RunRow], rows: Sequence[RunRow]) -> ConfirmDialog:
         named.append(f"with {'its' if len(ids) == 1 else 'their'} {steps} {'step' if steps == 1 else 'steps'}")
     one = len(ids) == 1
     title = "delete this run?" if one else f"delete these {len(ids)} runs?"
-    return ConfirmDialog(title, tuple(named), f"{'Its' if one else 'Their'} files are gone then.", "delete")
+    return ConfirmDialog(title, tuple(named), f"{'Its' if one else 'Their'} files will be deleted.", "delete")

@@ -88,7 +88,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._do(self._reload(), "read")
 
     async def _reload(self) -> None:
-        found_now = await on_thread(lambda: reading.listing(self._store), "kept runs")
+        found_now = await on_thread(lambda: reading.listing(self._store), "saved runs")
         self._rows, self._read = found_now.rows, True
         known = {row.id for row in self._rows}
         self._marked = [id_ for id_ in self._marked if id_ in known]
@@ -143,7 +143,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             return "reading the runs …"
         if self._rows:
             return f"no run with {clean(self._filter, 60)!r}; esc shows all {len(self._rows):,}"
-        return f"no run was kept in {clean(str(self._store.output_dir), 200)} yet: each one that ends is"
+        return f"no saved runs in {clean(str(self._store.output_dir), 200)} yet"
 
     def _frame(self) -> None:
         box, whole, seen = self.query_one("#runs-box"), len(self._rows), len(self.table.shown)
@@ -200,7 +200,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             return
 
         async def work() -> None:
-            run = await on_thread(lambda: reading.opened(stored), "kept run")
+            run = await on_thread(lambda: reading.opened(stored), "saved run")
             doing = Doing(self._report, self._host.replay)
             self.app.push_screen(dialog_for(run, self._renderer, doing))
 
@@ -272,7 +272,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
     async def _change(self, change: Callable[[], object]) -> None:
         """Change something on the disk, and then read the list again."""
         try:
-            await on_thread(change, "kept runs")
+            await on_thread(change, "saved runs")
         finally:
             await self._reload()
 

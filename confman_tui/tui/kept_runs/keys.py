@@ -7,20 +7,20 @@ from textual.binding import Binding
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import Action, KeyTable, display
 
-_SECTION = "Kept runs"
+_SECTION = "Run history"
 
 RUNS = KeyTable(
     (
         Action("open", "enter", "open", "The run's details and graphs", _SECTION, 0),
-        Action("mark", "space", "mark", "Mark the run, or take its mark away", _SECTION, 2),
+        Action("mark", "space", "mark", "Mark or unmark the run", _SECTION, 2),
         Action("compare", "c", "compare", "The two marked runs side by side", _SECTION, 1),
         Action("replay", "p", "replay", "Replay the run under the cursor", _SECTION, 3),
         Action("label", "l", "label", "Give the run a label", _SECTION, 3),
         Action("delete", "d", "delete", "Remove the marked runs, or the one under the cursor", _SECTION, 4),
         Action("report", "o", "report", "Write a report of the marked runs, or the one under the cursor", _SECTION, 3),
-        Action("filter", "slash", "filter", "Show the runs in which some words occur", _SECTION, 3),
+        Action("filter", "slash", "filter", "Filter the runs by text", _SECTION, 3),
         Action("sort", "s", "sort", "Sort by the next column; a click on a title sorts too", _SECTION, 5),
-        Action("reverse", "r", "reverse", "Sort the other way round", _SECTION, 6),
+        Action("reverse", "r", "reverse", "Reverse the sort order", _SECTION, 6),
         Action("help", "question_mark", "help", "These keys", _SECTION, 1),
         Action("close", "escape", "close", "Back; with a filter: all runs again", _SECTION, 0),
     ),

@@ -9,6 +9,7 @@ from enum import StrEnum
 
 from confman_tui.results.store.listing import FIGURES
 from confman_tui.results.store.manifest import Manifest
+from confman_tui.results.verdict import label_of
 from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit
 
@@ -71,12 +72,12 @@ class RunRow:
         words: dict[Mood, str] = {
             Mood.DAMAGED: "damaged",
             Mood.NEWER: "newer version",
-            Mood.PART: "under way" if self.under_way else "broken off",
+            Mood.PART: "in progress" if self.under_way else "aborted",
         }
         said = words.get(self.mood)
         if said is None and self.manifest is not None:
             # the glyph says the state where the reason needs the room
-            said = "passed" if self.mood is Mood.GOOD else clean(self.manifest.figures.verdict, 80)
+            said = "passed" if self.mood is Mood.GOOD else clean(label_of(self.manifest.figures.verdict), 80)
         return said or ""
 
 
@@ -156,7 +157,7 @@ COLUMNS: tuple[Column, ...] = (
     Column("label", 18, 8, _label, lambda row: _label(row, 200).casefold(), left=True, up=True),
     Column("scenario", 18, 1, _name, lambda row: _name(row, 80), left=True, up=True),
     *(_figure("req/s", 7, 1), _figure("p99 ms", 7, 2), _figure("failed", 7, 4)),
-    *(_figure("elections", 9, 7), _figure("no writes", 9, 6), _figure("lost", 5, 3)),
+    *(_figure("elections", 9, 7), _figure("downtime", 9, 6), _figure("lost", 5, 3)),
     Column("verdict", 22, 5, lambda row, width: fit(row.verdict, width), lambda row: row.verdict, left=True, up=True),
 )
 BY_TITLE = {column.title: column for column in COLUMNS}
@@ -217,7 +218,7 @@ class Order:
         if self.title == "when":
             return "newest first" if self.reverse else "oldest first"
         text = BY_TITLE[self.title].up
-        ways = ("z to a", "a to z") if text else ("greatest first", "least first")
+        ways = ("z to a", "a to z") if text else ("descending", "ascending")
         return f"by {self.title}, {ways[0] if self.reverse else ways[1]}"
 
 
@@ -246,7 +247,7 @@ def about(row: RunRow) -> str:
     if figures.elections:
         said.append("1 election" if figures.elections == 1 else f"{figures.elections} elections")
     if figures.longest_without_writes_s is not None:
-        said.append(f"{numbers.short_seconds(figures.longest_without_writes_s)} without writes")
+        said.append(f"{numbers.short_seconds(figures.longest_without_writes_s)} write downtime")
     users = "" if run.users is None else "1 user" if run.users == 1 else f"{run.users:,} users"
     said += [run.kind if run.kind != "scenario" else "", users, f"tier {run.tier}" if run.tier else ""]
     if run.rate is not None:
@@ -256,7 +257,7 @@ def about(row: RunRow) -> str:
     if run.repeats > 1:
         said.append(f"run {run.repeat} of {run.repeats}")
     if run.entries_before is not None:
-        said.append(f"{numbers.count(run.entries_before)} entries before")
+        said.append(f"{numbers.count(run.entries_before)} keys at start")
     said.append(f"{run.git_branch} {run.git_commit[:7]}".strip())
     if run.newer:
         said.insert(0, "written by a newer version of this program: what is understood is shown")

@@ -77,8 +77,8 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
     """A scenario: lanes and graphs over time, and its figures."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("plus,equals_sign", "zoom(True)", "Less time", show=False),
-        Binding("minus", "zoom(False)", "More time", show=False),
+        Binding("plus,equals_sign", "zoom(True)", "Zoom in", show=False),
+        Binding("minus", "zoom(False)", "Zoom out", show=False),
     ]
 
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, doing: Doing) -> None:
@@ -124,15 +124,13 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
     def columns(self) -> tuple[list[Block], list[Block]]:
         stored = self.kept.stored
         if self.kept.result is None:
-            return [said((f"Without figures: {listing.state_of(stored.manifest)}", "warn"))], [
-                listing.kept_table(stored)
-            ]
+            return [said((f"No results: {listing.state_of(stored.manifest)}", "warn"))], [listing.kept_table(stored)]
         left, right = super().columns()
         return left, [*right, listing.kept_table(stored)]
 
     async def _read(self) -> None:
         """Show the run over time, after reading it on another thread."""
-        found = await on_thread(lambda: course(self.kept.stored, self.kept.result, self._stop), "kept run")
+        found = await on_thread(lambda: course(self.kept.stored, self.kept.result, self._stop), "saved run")
         self.course = found
         if found.span is not None:
             self._window.fit(self.kept.stored.manifest.scenario, *found.span)

@@ -48,9 +48,9 @@ def why_not(action: str, now: Circumstances) -> str | None:
     """Why ``action`` is not available now, as one sentence for the user; None if it is."""
     state = now.state
     if now.leaving:
-        return None if action == "quit" else f"Leaving; {shown_key('quit', state.keys)} leaves at once."
+        return None if action == "quit" else f"Leaving; {shown_key('quit', state.keys)} quits at once."
     if state.watched is not None and action in CHANGING:
-        return "`confman-tui watch` changes nothing: without the word watch, the program runs loads and causes faults."
+        return "`confman-tui watch` is read-only: start without `watch` to run load or inject faults."
     if action.startswith(RUN) or action in ("suite", "drill", "sweep", "overrides", "tier", "leftovers", "put_back"):
         return _why_no_load(action, state)
     if action in ("kill", "pause", "isolate", "fault", "revive"):
@@ -65,7 +65,7 @@ def why_not(action: str, now: Circumstances) -> str | None:
         case "demo" if state.phase is Phase.FINDING and _nothing_listens(state):
             return None
         case "retry" | "demo" if state.phase is not Phase.OFFLINE:
-            return "A cluster is there or being looked for; this is for when there is none."
+            return "This is only available while no cluster is connected."
         case "history":
             return why_no_reading(state)
         case "details":
@@ -92,9 +92,7 @@ def why_no_reading(state: UiState) -> str | None:
     if not state.loads_here:
         return None
     what = clean(state.running, 40) if state.running else "the load"
-    return (
-        f"Not beside {what}: reading kept runs would take time from its load; {shown_key('stop', state.keys)} stops it."
-    )
+    return f"Not during {what}: reading saved runs would slow the load; {shown_key('stop', state.keys)} stops it."
 
 
 def _nothing_listens(state: UiState) -> bool:
@@ -118,19 +116,19 @@ def _why_no_load(action: str, state: UiState) -> str | None:
     if action.startswith(RUN) or action == "suite":
         return None  # while something else goes on, they wait for their turn
     if state.phase in (Phase.STARTING, Phase.FINDING):
-        return "The cluster is still being looked for."
+        return "Still connecting to the cluster."
     if action == "overrides" and state.config is not None:
         return None
     if state.phase is not Phase.IDLE:
         what = clean(state.running, 40) if state.running else str(state.phase)
-        return f"Not while this goes on: {what}; {shown_key('stop', state.keys)} stops it."
+        return f"Not while this is running: {what}; {shown_key('stop', state.keys)} stops it."
     return _why_no_drill(state) if action == "drill" else None
 
 
 def _why_no_drill(state: UiState) -> str | None:
     config = state.config
     if config is not None and not config.faults:
-        return f"A drill hurts nodes. {NOT_ALLOWED}"
+        return f"A drill injects faults. {NOT_ALLOWED}"
     if config is not None and len(config.nodes) < LEAST_NODES:
         few = "this is 1" if len(config.nodes) == 1 else f"these are {len(config.nodes)}"
         return f"A drill needs at least three nodes, and {few}: without its leader no majority is left."
@@ -145,15 +143,15 @@ def _why_no_drill(state: UiState) -> str | None:
 
 def _why_no_rate(state: UiState) -> str | None:
     if state.phase not in (Phase.RUNNING, Phase.DRILL) or state.running is None:
-        return "No run goes on whose rate could be changed; u sets a rate for the next ones."
+        return "No fixed-rate run is in progress; u sets a rate for the next ones."
     if state.rate is None:
-        return "This run has no rate: its users wait for their answers. u sets a rate for the next runs."
+        return "This run has no rate: it is a closed loop. u sets a rate for the next runs."
     return None
 
 
 def _why_no_fault(action: str, state: UiState) -> str | None:
     if state.view is None or state.config is None or state.phase is Phase.OFFLINE:
-        return "There is no cluster to do this to."
+        return "No cluster is connected."
     if not state.config.faults:
         return NOT_ALLOWED
     if action == "revive":
@@ -167,7 +165,7 @@ def _why_no_fault(action: str, state: UiState) -> str | None:
     if action == "pause" and state.touched(frozenset({FaultKind.PAUSE})):
         return None
     if action == "fault":
-        return None if followers(state) else "No follower is there."
+        return None if followers(state) else "There is no follower."
     return None if state.view.leader is not None else "No node leads now."
 
 

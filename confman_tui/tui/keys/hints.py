@@ -27,7 +27,7 @@ def label(action: Action, now: Circumstances) -> str:
     if action.id == "history" and now.state.last is not None:
         return "runs, report, compare"
     if action.id == "hold":
-        return "go on" if now.held else action.label
+        return "resume" if now.held else action.label
     return action.label
 
 

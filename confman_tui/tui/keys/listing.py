@@ -13,7 +13,7 @@ def listing() -> str:
     rows = [(f'"{a.id}"' if "." in a.id else a.id, _key(a.key), a.help) for a in ACTIONS]
     ids, keys = (max(len(row[column]) for row in rows) for column in (0, 1))
     lines = [
-        "actions of the screen that the table [keys] of the settings file may give other keys:",
+        "actions that can be rebound in the [keys] table of the settings file:",
         "",
         f"  {'action':<{ids}}  {'default key':<{keys}}  does",
         *(f"  {name:<{ids}}  {key:<{keys}}  {words}" for name, key, words in rows),

@@ -50,18 +50,16 @@ def _scenario(scenario: Scenario) -> Action:
 
 ACTIONS: tuple[Action, ...] = (
     *(_scenario(scenario) for scenario in CATALOGUE),
-    Action("suite", "a", "all", "Run all scenarios of the suite in turn", "Load", 2),
-    Action("stop", "s", "stop", "Stop what runs; requests in flight are waited for", "Load", 0),
+    Action("suite", "a", "all", "Run the default scenarios in turn", "Load", 2),
+    Action("stop", "s", "stop", "Stop the run, waiting for requests in flight", "Load", 0),
     Action("rate_down", "less_than_sign", "rate", "Lower the rate of the running open loop by 10 %", "Load", 2),
     Action("rate_up", "greater_than_sign", "rate", "Raise the rate of the running open loop by 10 %", "Load", 2),
     Action("tier", "y", "tier", "Choose the tier: how many namespaces and keys are seeded", "Load", 12),
     Action(
         "overrides", "u", "users", "Users, rate, seconds, payload, warm-up and repeats of the next runs", "Load", 11
     ),
-    Action(
-        "sweep", "n", "entries sweep", "Measure reads and writes at one size of the data after the other", "Load", 16
-    ),
-    Action("put_back", "b", "put data back", "Remove what runs have written: the data is as seeded", "Load", 17),
+    Action("sweep", "n", "key-count sweep", "Measure reads and writes at increasing key counts", "Load", 16),
+    Action("put_back", "b", "reset data", "Remove what runs have written: the data is as seeded", "Load", 17),
     Action("series", "g", "series graph", "Graphs, knee or slope, and table of the last series or sweep", "Load", 10),
     Action("leftovers", "x", "remove leftovers", "Remove the data of an earlier run that did not clean up", "Load", 3),
     Action("drill", "e", "election drill", "Kill the leader under load, several rounds, and measure", "Elections", 5),
@@ -69,18 +67,18 @@ ACTIONS: tuple[Action, ...] = (
     Action("kill", "k", "kill leader", "Kill the leader's process (SIGKILL)", "Elections", 4),
     Action("pause", "p", "pause leader", "Pause the leader's process (SIGSTOP); again: resume it", "Elections", 6),
     Action("isolate", "i", "isolate leader", "Cut the leader's Raft links, its HTTP stays up", "Elections", 9),
-    Action("fault", "f", "fault", "Do something to a follower of your choice", "Elections", 8),
+    Action("fault", "f", "fault", "Inject a fault on a follower", "Elections", 8),
     Action("revive", "r", "revive", "Bring back every node that is down or paused by us", "Elections", 1),
     Action("retry", "r", "try again", "Look for the cluster again", "Cluster", 0),
     Action("demo", "d", "start the demo cluster", "Start a cluster on this machine and use it", "Cluster", 0),
-    Action("details", "enter", "details", "The figures of the chosen scenario in detail", "View", 3),
-    Action("history", "h", "history", "Runs that were kept: open, compare, label, delete, report", "View", 10),
-    Action("hold", "space", "hold view", "Hold the view while collecting goes on; again: go on", "View", 7),
+    Action("details", "enter", "details", "Detailed results of the selected scenario", "View", 3),
+    Action("history", "h", "history", "Run history: open, compare, label, delete, report", "View", 10),
+    Action("hold", "space", "hold view", "Freeze the view, not the collection; press again to resume", "View", 7),
     Action(
         "graphs",
         "t",
         "other graph",
-        "Show another graph: throughput, latency, or nodes' heartbeats and flushes",
+        "Show another graph: throughput, latency, or nodes' heartbeats and WAL fsync",
         "View",
         6,
     ),
@@ -88,13 +86,13 @@ ACTIONS: tuple[Action, ...] = (
     Action("zoom_out", "minus", "zoom", "Show more time, up to 10 min", "View", 13),
     Action("back", "left", "time", "Go back in time, or to the event that is chosen in the log", "View", 14, "earlier"),
     Action("forward", "right", "time", "Go forward in time", "View", 14, "later"),
-    Action("filter", "l", "filter events", "Events of one topic after the other (small screens: all)", "View", 16),
+    Action("filter", "l", "filter events", "Filter the events by topic (small screens: all)", "View", 16),
     Action("copy", "c", "copy line", "Copy the chosen line of the event log to the clipboard", "View", 17),
-    Action("picture", "f2", "picture", "Save a picture of the screen (SVG) in the output folder", "View", 18),
+    Action("picture", "f2", "screenshot", "Save a screenshot (SVG) in the output folder", "View", 18),
     Action("theme", "w", "theme", "Choose a theme, dark or light; it is remembered", "View", 19, "change_theme"),
     Action("palette", "o", "commands", "All commands, by name", "Program", 15, "command_palette"),
-    Action("help", "question_mark", "help", "Keys, glyphs and what the figures mean", "Program", 0),
-    Action("quit", "q", "quit", "Stop, clean up and leave; twice: leave at once", "Program", 0),
+    Action("help", "question_mark", "help", "Keys, glyphs and what the metrics mean", "Program", 0),
+    Action("quit", "q", "quit", "Stop, clean up and quit; twice: quit at once", "Program", 0),
 )
 
 BY_ID: dict[str, Action] = {action.id: action for action in ACTIONS}

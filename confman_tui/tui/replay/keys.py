@@ -16,7 +16,7 @@ _LOOKING = (
 """Actions that a replay shares with the live screen; none of them sends a command to the session."""
 
 _MOVING = (
-    Action("replay.pause", "space", "pause", "Pause the replay; again: go on", "Replay", 0, "replay_pause"),
+    Action("replay.pause", "space", "pause", "Pause the replay; press again to resume", "Replay", 0, "replay_pause"),
     Action("replay.back", "left", "5 s", "Go back by 5 s", "Replay", 1, f"replay_by({-STEP_S})"),
     Action("replay.forward", "right", "5 s", "Go forward by 5 s", "Replay", 1, f"replay_by({STEP_S})"),
     Action(

@@ -102,9 +102,9 @@ class SweepDialog(AskDialog[tuple[int, ...]]):
         self._held = held
 
     def compose(self) -> ComposeResult:
-        with Box("entries sweep", "enter · esc"):
+        with Box("key-count sweep", "enter · esc"):
             yield Static(
-                "Reads and writes are measured at each of these numbers of entries on the cluster." + self._held,
+                "Reads and writes are measured at each of these key counts on the cluster." + self._held,
                 markup=False,
             )
             yield from self.field("entries", ", ".join(map(str, self._sizes)), "ascending, with commas")

@@ -47,7 +47,7 @@ def what_can_be_run(state: UiState) -> str:
     """The scenarios, the whole suite and the drill with their keys, one per line, all lines of equal length."""
     lines = [f"{row.scenario.key}  {row.scenario.name:<18}{_what_it_does(row.scenario)}" for row in state.rows.values()]
     suite, drill, helped = (shown_key(action, state.keys) for action in ("suite", "drill", "help"))
-    lines += ["", f"{suite}  {'all':<18}the suite's, one after the other"]
+    lines += ["", f"{suite}  {'all':<18}the default scenarios in turn"]
     lines += [f"{drill}  {'election drill':<18}kills leaders under load"]
     lines += [f"{helped}  {'help':<18}all keys and glyphs"]
     width = max(map(len, lines))
@@ -65,7 +65,7 @@ class Dashboard(ScreenUnderDialogs[None]):
     """Header, cards, timeline, graphs, table, log and keys."""
 
     AUTO_FOCUS = ""
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("escape", "app.present", "The present again", show=False)]
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("escape", "app.present", "Back to live", show=False)]
 
     class LayoutChanged(Message):
         """The plan changed, or a dialog closed: panes need the current frame."""
@@ -84,7 +84,9 @@ class Dashboard(ScreenUnderDialogs[None]):
             empty, more = "no request yet", ""
         self.throughput = ThroughputGraph(renderer, empty_text=empty, long_text=more, id="throughput")
         self.latency = LatencyGraph(renderer, empty_text="no request yet", id="latency")
-        self.heartbeats = HeartbeatGraph(renderer, empty_text="no heartbeat round or flush reported", id="heartbeats")
+        self.heartbeats = HeartbeatGraph(
+            renderer, empty_text="no heartbeat round or WAL fsync reported", id="heartbeats"
+        )
         self.table = ScenarioTable(id="table")
         self.log_pane = EventLogPane(id="log")
         self.running_row = RunningRow(start_keys, id="running")

@@ -100,8 +100,8 @@ def _so_far(row: Row) -> Table:
         ("requests", count(row.requests)),
         ("failed", count(row.failures)),
         ("rate", row.rate and asked(row.rate)),
-        ("due, waiting", last and count(last.not_started)),
-        ("late by at most", last and f"{last.schedule_lag_s * 1000:.1f} ms"),
+        ("queued", last and count(last.not_started)),
+        ("max send delay", last and f"{last.schedule_lag_s * 1000:.1f} ms"),
         ("p99 from due", last and f"{milliseconds(last.p99_us)} ms (corrected)"),
         ("p99 from sent", last and f"{milliseconds(last.uncorrected_p99_us)} ms (uncorrected)"),
     )

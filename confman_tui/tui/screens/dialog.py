@@ -43,7 +43,7 @@ class Dialog(ModalScreen[Result]):
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "dismiss_dialog", "Close", show=False),
-        Binding("f2", "app.picture", "Picture", show=False, id="picture"),
+        Binding("f2", "app.picture", "Screenshot", show=False, id="picture"),
         Binding("c", "copy_text", "Copy", show=False, id="copy"),
         Binding("question_mark", "app.help", "Help", show=False, id="help"),
     ]
@@ -68,7 +68,7 @@ class Dialog(ModalScreen[Result]):
     def reading_keys(self) -> str:
         """The keys named in the frame of a dialog that only shows text."""
         app = cast(Host, self.app)
-        return f"↑ ↓ scroll · {app.shown_key('copy')} copy · {app.shown_key('picture')} picture · esc close"
+        return f"↑ ↓ scroll · {app.shown_key('copy')} copy · {app.shown_key('picture')} screenshot · esc close"
 
     @property
     def look(self) -> Look:

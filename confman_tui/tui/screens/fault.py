@@ -12,7 +12,7 @@ from confman_tui.tui.screens.choice import ChoiceDialog
 FAULT_WORDS = {
     FaultKind.KILL: "end its process (SIGKILL)",
     FaultKind.PAUSE: "stop its process for a while (SIGSTOP)",
-    FaultKind.RESUME: "let its process go on (SIGCONT)",
+    FaultKind.RESUME: "resume its process (SIGCONT)",
     FaultKind.ISOLATE: "cut its Raft links, its HTTP stays up",
     FaultKind.HEAL: "restore its Raft links",
     FaultKind.RESTART: "start it again",

@@ -21,20 +21,20 @@ from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import wrap
 
 _FIGURES = (
-    ("writes go through", "judged by acknowledged writes alone, of the scenario and of a small probe"),
+    ("writes go through", "based on acknowledged writes, of the scenario and of a small probe"),
     ("req/s, p50 … p99", "of the last second while a scenario runs, of the whole run afterwards"),
     ("latency", "from our own recorder, in ms; successful requests only"),
-    ("rate", "open loop: this many requests a second are due, whatever the answers do"),
+    ("rate", "open loop: requests per second, sent regardless of responses"),
     ("latency with a rate", "from when a request was due; uncorrected: from when it was sent"),
-    ("waiting", "due, but no user is free; what never began is counted at the end"),
+    ("waiting", "scheduled, but no user is free; unsent requests are counted at the end"),
     ("max, failed", "of the run so far"),
-    ("entries", "what the cluster held before the run: reads slow down with it"),
-    ("knee", "the users from which on more bring little, or the size up to which payloads cost little"),
+    ("keys", "what the cluster held before the run: reads slow down with it"),
+    ("knee", "where more users stop adding throughput, or larger payloads start to cost it"),
     ("± 95 %", "half the confidence interval of the mean over repeated runs"),
     ("within the noise", "a difference no larger than the spread of repeated runs explains"),
-    ("without writes", "from the last acknowledgement before to the first one after"),
+    ("write downtime", "from the last acknowledgement before to the first one after"),
     ("reads", "▁ fresh, ▓ stale (an overwritten value, with its age), also in its node's lane, × no node answers"),
-    ("thresholds", "✔ held, ✖ broken or unknown, … not yet, with the present value (--threshold)"),
+    ("thresholds", "✔ passed, ✖ failed or unknown, … not yet, with the present value (--threshold)"),
     ("generator", "amber ▲ when this program, not the cluster, is the limit: the row keeps the mark"),
 )
 
@@ -43,7 +43,7 @@ _PANE_KEYS = (
     ("↑ ↓", "in the table: choose a scenario; enter opens its details from any pane"),
     ("↑ ↓ pgup pgdn", "in the events: choose a line; esc: the newest again"),
     ("← →", "in the timeline: move the cursor; esc takes it away"),
-    ("esc", "after going back in time: the present again"),
+    ("esc", "after going back in time: back to live"),
     ("mouse", "keys in the last line, rows and the timeline can be clicked"),
 )
 

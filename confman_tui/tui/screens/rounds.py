@@ -47,7 +47,7 @@ class RoundsDialog(Sheet):
     def show(self) -> None:
         done, ended, name = self._state.drill_rounds, self._state.drill_ended, partial(name_of, names=self._state.names)
         if ended is None:
-            self.write("verdict", said((f"{len(done)} of {done[-1].total if done else 0} rounds are over", "plain")))
+            self.write("verdict", said((f"{len(done)} of {done[-1].total if done else 0} rounds done", "plain")))
         else:
             self.write("verdict", said(sentence(ended), *((one.text, "warn") for one in ended.reasons)))
             self.write("rest", verification_table(ended.verification, name), said((ended.verdict, "plain")))

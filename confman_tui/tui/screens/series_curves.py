@@ -47,7 +47,7 @@ class SeriesDialog(Sheet):
         done, wanted = len(series.points), len(series.wanted)
         if done < wanted and not series.stopped_early:
             so_far = "; ".join(verdict_of(series))
-            self.write("verdict", said((so_far, "plain"), (f"{done} of {wanted} steps are over", "warn")))
+            self.write("verdict", said((so_far, "plain"), (f"{done} of {wanted} steps done", "warn")))
         else:
             self.write("verdict", said(sentence(series), (stop_words(series) * series.stopped_early, "warn")))
         self.draw(series_graphs(series))

@@ -30,13 +30,13 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
     parts = []
     lately, minute = history.activity(node, until - LATELY_S, until), history.activity(node, now - NEWS_S, now)
     if lately is not None:
-        parts += [_durations("heartbeat", lately.heartbeats, 0, look), _durations("flush", lately.flushes, 2, look)]
+        parts += [_durations("heartbeat", lately.heartbeats, 0, look), _durations("fsync", lately.flushes, 2, look)]
         parts.append(Part(f"{lately.pending} pending" if lately.pending else "", look.text, 5))
     if minute is not None:
         parts.append(Part(_counted(minute.to_candidate, "candidacy", "candidacies"), look.warn, 1))
         parts.append(Part(_counted(minute.pre_votes, "pre-vote", "pre-votes"), look.text, 4))
         parts.append(Part(_counted(minute.slow_applies, "slow apply", "slow applies"), look.warn, 2))
-        parts.append(Part("log cut" if minute.deleted_bytes else "", look.dim, 3))
+        parts.append(Part("log compaction" if minute.deleted_bytes else "", look.dim, 3))
     return line(width, parts, gap=" · ") if any(part.text for part in parts) else None
 
 

@@ -165,7 +165,7 @@ def _facts(frame: Frame, view: NodeView, look: Look) -> list[Part]:
             parts.append(Part(f"last seen in term {view.term}", look.dim, 3, f"term {view.term}"))
         return parts
     if view.state is NodeState.UNKNOWN:
-        return [Part("not asked yet", look.dim)]
+        return [Part("not polled yet", look.dim)]
     parts.append(Part("ready" if view.ready else "not ready", look.text if view.ready else look.warn, 2))
     parts.append(term)
     if view.state is NodeState.FOLLOWER_OF_DEAD and view.names_leader:

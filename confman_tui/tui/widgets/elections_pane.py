@@ -18,7 +18,7 @@ class ElectionsPane(FrameLines):
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
-        self.border_title = "last elections · seconds from the fault, or from the leader's last good answer"
+        self.border_title = "last elections · seconds from the fault, or from the leader's last good response"
         self._stamp: object = None
 
     def show(self, frame: Frame) -> None:

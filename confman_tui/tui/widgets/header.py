@@ -28,7 +28,7 @@ class Header(FrameLines):
         right = status.activity(frame, look, width)
         if frame.held is not None:
             behind = "1 event" if frame.held == 1 else f"{frame.held} events"
-            held = f" ‖ view held · {behind} behind · {shown_key('hold', frame.state.keys)} goes on "
+            held = f" ‖ view held · {behind} behind · {shown_key('hold', frame.state.keys)} resumes "
             right = [Part(held, look.pill(look.warn), 1, f" ‖ held · {behind} behind ")]
         left = [status.writes(frame, look), status.leadership(state, look)]
         if state.watched is not None:

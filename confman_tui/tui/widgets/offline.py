@@ -48,7 +48,7 @@ class OfflinePanel(Lines):
         waited = numbers.minutes(frame.now - state.phase_since)
         heading = {
             # If there is a leader, something else is wrong, usually a refused API key; the detail says what.
-            Phase.OFFLINE: "This cluster can't be used" if leads else "No cluster to work with",
+            Phase.OFFLINE: "This cluster can't be used" if leads else "No cluster connected",
             Phase.STARTING: f"Starting the demo cluster · {waited}",
         }.get(state.phase, f"Looking for the cluster and its leader · {waited}")
         lines = [Content.assemble((fit(heading, width), f"bold {look.alarm if offline else look.accent}"))]

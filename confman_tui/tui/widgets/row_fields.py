@@ -26,7 +26,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
         else:
             fields["time"] = numbers.minutes(elapsed)
         fields["users"] = str(started.users)
-        fields["entries"] = numbers.count(started.entries_before)
+        fields["keys"] = numbers.count(started.entries_before)
         fields["failed"] = numbers.count(row.failures)
         if row.rate is not None:
             fields["rate"] = numbers.asked(row.rate)
@@ -47,7 +47,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
         result, outcome = row.result, row.result.outcome
         fields["time"] = f"{mark(row.verdict)} {result.duration_s:.1f} s"
         fields["users"] = str(result.users)
-        fields["entries"] = numbers.count(result.entries_before)
+        fields["keys"] = numbers.count(result.entries_before)
         fields["failed"] = numbers.count(outcome.failures)
         fields["req/s"] = numbers.rate(outcome.rps)
         fields["p50"] = numbers.milliseconds(outcome.p50_us)

@@ -37,7 +37,7 @@ class RunningRow(FrameLines):
         rows = tuple(frame.state.rows.values())
         row = row_shown(frame.state)
         if row is None and frame.state.replayed:
-            return (line(width, [Part("no scenario has begun yet", look.dim)]),)
+            return (line(width, [Part("no scenario has run yet", look.dim)]),)
         if row is None:
             return self._offer(rows, width, height, look)
         fields = row_fields(frame, row)
@@ -54,10 +54,10 @@ class RunningRow(FrameLines):
         failed = f"{fields['failed']} failed"
         right = [Part(failed, f"bold {look.alarm}" if row.failures else look.dim, 2)] if fields["failed"] else []
         if waiting := fields.get("waiting"):
-            word = "waiting" if running else "never began"
+            word = "waiting" if running else "never sent"
             right.insert(0, Part(f"{waiting} {word}", f"bold {look.warn}", 2))
-        if entries := fields.get("entries"):
-            right.insert(0, Part(f"{entries} entries before", look.dim, 4))
+        if entries := fields.get("keys"):
+            right.insert(0, Part(f"{entries} keys at start", look.dim, 4))
         figures = [
             Part(f"{fields[title]} req/s" if title == "req/s" else f"{title} {fields[title]}", style, rank)
             for title, rank in (("req/s", 0), ("p50", 2), ("p95", 4), ("p99", 1), ("max", 3))
@@ -68,7 +68,7 @@ class RunningRow(FrameLines):
         if figures and fields.get("uncorr"):
             figures.append(Part(f"uncorrected p99 {fields['uncorr']}", look.text, 3, f"unc. {fields['uncorr']}"))
         if running and frame.state.phase is Phase.VERIFYING:
-            words = f"{fields['requests']} requests; its figures come when its writes are checked"
+            words = f"{fields['requests']} requests; results follow after verification"
             return (line(width, head, right), line(width, [Part(" ", ""), Part(words, look.dim)], gap=""))[:height]
         if row.result is not None:
             ended = frame.state.last_drill or row.result

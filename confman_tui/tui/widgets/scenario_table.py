@@ -13,7 +13,7 @@ from textual.content import Content
 from textual.events import Click
 from textual.message import Message
 
-from confman_tui.results.verdict import BOUND
+from confman_tui.results.verdict import BOUND, label_of
 from confman_tui.tui.colours import Look
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
@@ -40,7 +40,7 @@ COLUMNS = (
     Column("scenario", 18, 0, left=True),
     Column("users", 5, 7),
     Column("time", 11, 1, left=True),
-    Column("entries", 7, 8),
+    Column("keys", 7, 8),
     Column("req/s", 7, 0),
     Column("p50", 6, 4),
     Column("p95", 6, 6),
@@ -51,7 +51,7 @@ COLUMNS = (
     Column("failed", 7, 3),
     Column("lost", 4, 11),
 )
-OPEN_LOOP_COLUMNS = {"entries": Column("rate", 7, 2), "p99": Column("uncorr", 6, 3)}
+OPEN_LOOP_COLUMNS = {"keys": Column("rate", 7, 2), "p99": Column("uncorr", 6, 3)}
 """Columns added after these once a run had a rate: the requested rate, and the p99 from the actual start."""
 CHANGE_COLUMN = {"req/s": Column("change", 8, 3)}
 """Column added after this one once a run could be compared with an earlier one."""
@@ -119,7 +119,7 @@ class ScenarioTable(Lines, can_focus=True):
         self._followed = running
         rows, key = frame.state.rows.values(), shown_key("details", frame.state.keys)
         bound = any(row.limit for row in rows)
-        words = [BOUND] * bound + [row.verdict.why for row in rows if row.verdict is not None and row.verdict.why]
+        words = [BOUND] * bound + [label_of(row.verdict.why) for row in rows if row.verdict and row.verdict.why]
         hint = f"▲ {words[0]}: {key} says why" if words else ""
         if hint != (self.border_subtitle or ""):
             self.border_subtitle = hint

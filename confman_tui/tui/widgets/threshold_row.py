@@ -8,7 +8,7 @@ from rich.cells import cell_len
 from textual.content import Content
 
 from confman_tui.results.model import ThresholdResult, ThresholdState
-from confman_tui.results.thresholds.words import GLYPHS, present_words
+from confman_tui.results.thresholds.words import GLYPHS, STATE_LABELS, present_words
 from confman_tui.tui.colours import Look
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.text import clean, fit
@@ -58,7 +58,7 @@ def _narrow(thresholds: Sequence[ThresholdResult], width: int, look: Look) -> li
         pieces = [(_words(one), _style(one, look)) for one in ordered[:shown]]
         rest = ordered[shown:]
         counts = {state: sum(one.state is state for one in rest) for state in _FIRST}
-        more = [f"{count} {GLYPHS[state]} {state}" for state, count in counts.items() if count]
+        more = [f"{count} {GLYPHS[state]} {STATE_LABELS[state]}" for state, count in counts.items() if count]
         if more:
             pieces.append((f"and {', '.join(more)}", look.dim))
         if cell_len(_GAP.join(text for text, _ in pieces)) <= width:

@@ -33,13 +33,13 @@ class ClusterTimeline(PictureWidget, can_focus=True):
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("left", "move(-1)", "Cursor back", show=False),
-        Binding("right", "move(1)", "Cursor on", show=False),
+        Binding("right", "move(1)", "Cursor forward", show=False),
         Binding("shift+left", "move(-10)", "Cursor far back", show=False),
-        Binding("shift+right", "move(10)", "Cursor far on", show=False),
+        Binding("shift+right", "move(10)", "Cursor far forward", show=False),
         Binding("pageup", "scroll_time(-0.5)", "Back in time", show=False),
-        Binding("pagedown", "scroll_time(0.5)", "On in time", show=False),
-        Binding("plus,equals_sign", "zoom(True)", "Less time", show=False),
-        Binding("minus", "zoom(False)", "More time", show=False),
+        Binding("pagedown", "scroll_time(0.5)", "Forward in time", show=False),
+        Binding("plus,equals_sign", "zoom(True)", "Zoom in", show=False),
+        Binding("minus", "zoom(False)", "Zoom out", show=False),
         Binding("end,0", "live", "Follow the clock", show=False),
         Binding("escape", "drop_cursor", "Cursor off", show=False),
     ]
@@ -203,7 +203,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             parts.append((f"{changes} leader change{'s' if changes > 1 else ''}", ""))
         longest = max((one.seconds for one in history.account.outages(axis.start, axis.end, axis.now)), default=None)
         if longest is not None:
-            parts.append((f"longest without writes {short_seconds(longest)}", "alarm"))
+            parts.append((f"max write downtime {short_seconds(longest)}", "alarm"))
         return parts
 
     def _moment(self, moment: Moment) -> list[TitlePart]:

@@ -112,8 +112,8 @@ class Owner:
 
 
 def _refusal(tier: str, owner: Owner | None) -> LeaseHeldError:
-    whom = str(owner) if owner is not None else "a program that does not say its name"
-    text = f"tier {tier} of this cluster is in use by another confman-tui ({whom}): wait for it, or take another tier"
+    whom = str(owner) if owner is not None else "an unidentified program"
+    text = f"tier {tier} of this cluster is in use by another confman-tui ({whom}): wait for it, or use another tier"
     if owner is None or not owner.here:
         text += "; if it no longer runs, `confman-tui clean` removes what it left"
     return LeaseHeldError(text)
@@ -196,8 +196,8 @@ class Lease:
             paths = [one.path for one in await requests.do(client.list_namespaces)]
             for name in namesakes(paths, tier):
                 raise LeaseHeldError(
-                    f"the cluster has a namespace {plain(name)} of others, which it takes for {name.lower()}, since it "
-                    "ignores case: rename it, or take another tier"
+                    f"the cluster has a namespace {plain(name)} of others, which it takes for {name.lower()}, since "
+                    "it ignores case: rename it, or use another tier"
                 )
         await self._refuse_others(client, requests, tier)
         text = json.dumps(asdict(me))

@@ -158,9 +158,7 @@ async def reset_to_seeded(
         try:
             await _reset_one(client, requests, name, seeded[name], value_bytes)
         except StoppedError:
-            raise ClusterError(
-                f"stopped while {name} was put back: not all of its seeded entries may be there"
-            ) from None
+            raise ClusterError(f"stopped while {name} was put back: not all of its seeded keys may be there") from None
         progress(number, len(namespaces))
 
 

@@ -183,11 +183,11 @@ async def test_no_acknowledged_write_is_nothing_to_judge():
     assert (result.acknowledged, result.unknown, result.recovered) == (0, 30, 30)
     assert not result.judged
     assert not result.passed
-    assert "nothing to judge" in result.note
+    assert "nothing to check" in result.note
     async with Trio() as trio, ConfmanClient("x", nodes=trio.urls) as http:
         result = await verify(http, WriteLedger(), trio.urls)
     assert not result.passed
-    assert "nothing to judge" in result.note
+    assert "nothing to check" in result.note
 
 
 async def test_off_reads_nothing_and_a_sample_reads_its_number():
@@ -279,7 +279,7 @@ async def test_writes_that_stand_on_one_of_three_nodes_are_not_judged_while_the_
         assert (result.checked, result.lost, result.diverged, result.unproven) == (30, 0, 0, 30)
         assert (result.nodes_read, result.nodes) == (1, 3)
         assert (result.judged, result.passed, result.failed, result.missed) == (False, False, False, True)
-        assert result.note.endswith("1 of 3 nodes were read, which is no majority: what the others hold decides")
+        assert result.note.endswith("1 of 3 nodes were read, which is not a majority")
         # what one node alone shows is enough for what is wrong on it
         trio.lose(*lost_at(3), 0)
         result = await verify(http, book.ledger, trio.urls[:1], without=gone, reread_s=0.1)
@@ -302,7 +302,7 @@ async def test_writes_missing_on_a_node_that_is_behind_are_not_caught_up_and_it_
         assert (result.judged, result.failed) == (False, True)
         assert result.without == (UnreadNode(late, "not ready for 30 s"),)
         assert (result.nodes_read, result.nodes) == (2, 3)
-        assert result.note.startswith(f"judged without :{port} (not ready for 30 s); 1 acknowledged writes differ")
+        assert result.note.startswith(f"checked without :{port} (not ready for 30 s); 1 acknowledged writes differ")
         assert list(result.broken[0].holds.values()) == ["as written", "nothing", "nothing (not caught up)"]
         # Nothing is amiss on it: what it shows counts, behind or not.
         good = await verify(http, book.ledger, trio.urls[:1], reread_s=0.1, standing=Behind(trio.urls[0]))

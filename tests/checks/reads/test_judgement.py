@@ -136,7 +136,7 @@ def test_too_few_reads_are_no_verdict():
     verdict = judge(WRITES, [read(3, 3.5)])
     assert verdict.linearizable is None
     assert not verdict.judged
-    assert verdict.note == "1 of 1 registers had fewer than 20 reads: too few to judge"
+    assert verdict.note == "1 of 1 registers had fewer than 20 reads: too few to check"
 
 
 def test_nothing_read_is_no_verdict():

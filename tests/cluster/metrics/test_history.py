@@ -52,7 +52,7 @@ def test_it_knows_what_a_node_did_in_any_stretch_of_time():
     assert history.strain("a", 0, 100) is None, "nothing is known"
     history.add(NodeScrape("a", 10.0))
     history.add(span(10, 15, 2, 3))
-    history.add(NodeScrape("a", 20.0, "no answer in time"))
+    history.add(NodeScrape("a", 20.0, "timed out"))
     history.add(span(15, 25, 4, 640))
     history.add(span(25, 30, 1, deleted_bytes=4096))
     assert history.known_until("a") == 30

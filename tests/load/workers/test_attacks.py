@@ -204,7 +204,7 @@ def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, mon
         for fake, name in zip(fakes, [*BAD, "a flood"], strict=True):
             (said,) = [one for one in port.troubles if f"{fake.name} " in one or f"{fake.name}: " in one]
             assert (f"{fake.name}: " if name == "a defect" else "was dropped") in said, name
-            assert "the run goes on" in said, name
+            assert "the run continues with" in said, name
         assert shown_plainly([*port.troubles, outcome.invalid])
         assert len(port.troubles) == len(fakes)
 
@@ -247,7 +247,7 @@ def test_a_message_of_endless_parts_costs_its_sender_the_place_and_the_master_no
         assert outcome.failures == 0
         (said,) = [one for one in port.troubles if "was dropped" in one]
         assert said.startswith(f"fake-0 sent an invalid message ({ENDLESS})")
-        assert "the run goes on" in said
+        assert "the run continues with" in said
 
 
 @pytest.mark.heavy

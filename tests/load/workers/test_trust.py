@@ -68,8 +68,8 @@ def test_untrusted_nodes_are_named_and_unreachable_ones_are_not(tmp_path):
         dead = f"https://127.0.0.1:{free_port()}"
         assert asked([good, dead, plain, "http://127.0.0.1:1"], trusting) == ""
         assert asked([good, foreign, expired], trusting) == (
-            f"no connection to {foreign}: "
-            "its certificate is of a CA that is not trusted here (--ca-file FILE names one)"
+            f"no connection to {foreign}: its certificate is signed by a CA that is not trusted here (--ca-file FILE "
+            "names one)"
         )
         assert asked([expired], trusting) == f"no connection to {expired}: its certificate has expired"
         assert asked([elsewhere], trusting) == f"no connection to {elsewhere}: its certificate is for another host"
@@ -95,7 +95,7 @@ def test_a_worker_without_the_ca_takes_no_plan_and_both_sides_say_why(tmp_path):
             waiting.result(DEADLINE_S)
             engine.set_targets(node, (node,))
             future = engine.run(replace(plan(seconds=1.0), workers=1), on_sample=lambda sample: None)
-            sentence = f"no connection to {node}: its certificate is of a CA that is not trusted here"
+            sentence = f"no connection to {node}: its certificate is signed by a CA that is not trusted here"
             with pytest.raises(WorkerError) as raised:
                 future.result(DEADLINE_S)
             assert worker.wait_end() == EXIT_NO_CLUSTER, worker.said()

@@ -132,11 +132,11 @@ def test_repeats_and_steps_stand_for_all_of_them(tmp_path, capsys):
         (("one..",), "takes two runs, or two labels"),
         (("one", "nothing"), "'nothing'; `confman-tui runs` lists them; no run has such a label either"),
         (("one..nothing",), "'nothing'"),
-        (("t", "one"), "'t' fits 2 runs: "),
+        (("t", "one"), "'t' matches 2 runs: "),
         (("one", "one"), "one is on both sides"),
         (("one", "the-drill"), "the-drill is a drill and one a run of a scenario"),
         (("one", "the-drill", "--anyway"), "the-drill is a drill and one a run of a scenario"),
-        (("one", "two", "--rounds", "3"), "--rounds does not go with confman-tui compare"),
+        (("one", "two", "--rounds", "3"), "--rounds can't be used with confman-tui compare"),
     ],
     ids=lambda value: " ".join(value) if isinstance(value, tuple) else "",
 )
@@ -165,7 +165,7 @@ def test_copied_and_broken_runs_are_left_out_and_named(labelled, capsys):
     assert "old: before the fix, 3 runs" in text
     assert "new: after, 4 runs" in text
     assert f"left out: {runs[0].name}: small-write-10u_summary.json is broken" in text
-    assert f"left out: {runs[1].name} has no figures: its summary is missing" in text
+    assert f"left out: {runs[1].name} has no results: its summary is missing" in text
     assert f"{runs[9]} holds no run.json, so the run is left out" in err
     assert f"{runs[2].name} (copy) is a copy of another run" in err
 

@@ -123,7 +123,7 @@ def test_entries_may_differ_by_20_per_cent(tmp_path, entries, comparable):
     old = keep(tmp_path, "old", figures_of(1))
     new = keep(tmp_path, "new", figures_of(2, entries_before=entries))
     found = compare_runs([old], [new], anyway=True)
-    assert found.not_comparable == (() if comparable else (f"entries before: 1,000 against {entries:,}",))
+    assert found.not_comparable == (() if comparable else (f"keys at start: 1,000 against {entries:,}",))
 
 
 def test_the_runs_of_one_side_must_agree_too(tmp_path):
@@ -160,8 +160,8 @@ def test_reasons_against_the_figures_are_stated(tmp_path):
     found = compare_runs(old, new)
     assert found.new.runs == 5
     assert "left out: 1 run that was stopped early" in found.notes
-    assert "cut: the figures are invalid: a worker died" in found.notes
-    assert "acknowledged writes that were lost, or differ for good: 0 before, 2 now" in found.notes
+    assert "cut: the results are invalid: a worker died" in found.notes
+    assert "acknowledged writes that were lost, or diverged: 0 before, 2 now" in found.notes
 
 
 @pytest.mark.heavy
@@ -193,7 +193,7 @@ def test_a_percentile_that_is_the_maximum_is_left_out(tmp_path):
     few = [replace(one, outcome=replace(one.outcome, requests=90, writes_ok=90)) for one in few]
     found = compare_runs([keep(tmp_path, "old", few[0])], [keep(tmp_path, "new", few[1])])
     assert [one.metric.name for one in found.metrics] == ["rps", "p50_us", "p90_us", "p95_us", "max_us", "failed"]
-    assert "left out: p99, p99.9: of so few requests that is the maximum" in found.notes
+    assert "left out: p99, p99.9: with so few requests it equals the maximum" in found.notes
 
 
 def test_elections_of_runs(tmp_path):
@@ -232,7 +232,7 @@ def test_runs_that_can_not_be_compared(tmp_path):
     run, drill = keep(tmp_path, "run", figures_of(1)), keep_drill(tmp_path, "drill", rounds_of(1))
     series = StoredRun(msgspec.structs.replace(run.manifest, id="series", kind="series"), tmp_path)
     for old, new, said in (
-        ([run], [drill], "drill is a drill and run a run of a scenario: they have no figures in common"),
+        ([run], [drill], "drill is a drill and run a run of a scenario: they have no metrics in common"),
         ([run], [run], "run is on both sides"),
         ([run], [], "a run on each side"),
         ([run], [series], "series is a series"),
@@ -240,7 +240,7 @@ def test_runs_that_can_not_be_compared(tmp_path):
         with pytest.raises(UsageError, match=said):
             compare_runs(old, new, anyway=True)
     (run.folder / "small-write-10u_summary.json").unlink()
-    with pytest.raises(UsageError, match="run has no figures: its summary is missing"):
+    with pytest.raises(UsageError, match="run has no results: its summary is missing"):
         compare_runs([run], [keep(tmp_path, "other")])
 
 

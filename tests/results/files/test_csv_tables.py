@@ -76,13 +76,13 @@ def test_a_timeline_is_read_however_it_was_saved(tmp_path, how):
 @pytest.mark.parametrize(
     ("text", "why"),
     [
-        ("a;b\n1.234;2\n", "has a number that can be meant in two ways, '1.234' in line 2"),
-        ('a,b\n"1,234",2\n', "has a number that can be meant in two ways, '1,234' in line 2"),
+        ("a;b\n1.234;2\n", "has an ambiguous number, '1.234' in line 2"),
+        ('a,b\n"1,234",2\n', "has an ambiguous number, '1,234' in line 2"),
         ("a;b\n1,5;2.5\n", "has decimal points and decimal commas: '1,5' in line 2 and '2.5' in line 2"),
         ("a,c\n1,2\n", "has no column b"),
         ("x,y\n1,2\n", "has no heading with the columns a, b"),
         ("", "has no heading with the columns a, b"),
-        ('a,b\n"' + "x" * 200_000 + '",1\n', "is no CSV table: field larger than field limit"),
+        ('a,b\n"' + "x" * 200_000 + '",1\n', "is not a CSV table: field larger than field limit"),
     ],
 )
 def test_what_is_unclear_is_refused_with_its_place(text, why):
@@ -100,8 +100,8 @@ def test_the_other_numbers_tell_the_decimal_mark():
     ("before", "after", "why"),
     [
         (",Aggregated", ",Total", "has no row Aggregated, so it is not complete"),
-        ("GET,", "FETCH,", "has the type 'FETCH', which is no method of HTTP"),
-        ("1504", "many", "has 'many' in the column Request Count, which is no number of Locust's"),
+        ("GET,", "FETCH,", "has the type 'FETCH', which is not an HTTP method"),
+        ("1504", "many", "has 'many' in the column Request Count, which is not a valid number"),
     ],
 )
 def test_other_statistics_are_left_out_with_the_reason(tmp_path, before, after, why):

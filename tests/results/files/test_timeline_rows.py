@@ -46,7 +46,7 @@ def test_damaged_and_unfinished_files_are_read_as_far_as_possible(tmp_path):
 def test_another_file_is_refused(tmp_path, text):
     path = tmp_path / "timeline.csv"
     path.write_text(text)
-    with pytest.raises(ResultsError, match="is no timeline of confman-tui"):
+    with pytest.raises(ResultsError, match="is not a confman-tui timeline"):
         read_timeline(path)
     with pytest.raises(ResultsError, match="can't be read"):
         read_timeline(tmp_path)

@@ -94,7 +94,7 @@ def test_a_damaged_file_costs_its_own_part(tmp_path):
     run = keep(tmp_path, "one")
     run.path("timeline.csv").write_bytes(b"\0" * 4096)
     text = report(tmp_path, "one", "--format", "markdown")
-    assert "is no timeline of confman" in text
+    assert "is not a confman" in text
     assert "| p99 |" in text
     run.path("summary.json").write_text("{")
     text = report(tmp_path, "one", "--format", "markdown")
@@ -121,12 +121,12 @@ def test_a_run_that_was_killed_is_reported_as_far_as_it_went(tmp_path):
 @pytest.mark.parametrize(
     ("words", "message"),
     [
-        ((), "takes the ID of each run that it is about"),
+        ((), "takes the ID of each run to include"),
         (("three",), "no run in .* has the id 'three'"),
-        (("run",), "'run' fits 2 runs: run-"),
+        (("run",), "'run' matches 2 runs: run-"),
         (("run-1", "--format", "pdf"), "--format: 'pdf' is not known; choose from html, markdown, junit"),
         (("run-1", "-o"), "-o needs a value: FILE"),
-        (("run-1", "--demo"), "--demo does not go with confman-tui report"),
+        (("run-1", "--demo"), "--demo can't be used with confman-tui report"),
         (tuple(["run-1"] * 21), "takes at most 20 runs, not 21"),
     ],
 )

@@ -19,7 +19,7 @@ from tests.support.result_samples import election, result
 def test_a_run_in_short(tmp_path):
     text = markdown([report_of(data_of(keep(tmp_path, "one", label="before the fix")))])
     assert text.startswith("## write-10u (before the fix)\n\n**✅ passed: ")
-    for words in ("| Without writes | ⚠️ **2.34 s** |", "| p99 |", "### Elections", "### Writes, read", "req/s"):
+    for words in ("| Write downtime | ⚠️ **2.34 s** |", "| p99 |", "### Elections", "### Writes, read", "req/s"):
         assert words in text
     assert len(text.encode()) < 10_000
 

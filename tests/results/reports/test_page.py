@@ -69,10 +69,10 @@ def test_a_minute_is_small(minute):
 
 
 def test_the_most_important_stands_first(minute):
-    places = [minute.index(words) for words in ("passed", "writes lost", "Latency p99", "Without writes")]
+    places = [minute.index(words) for words in ("passed", "writes lost", "Latency p99", "Write downtime")]
     assert places == sorted(places)
     assert "2.34<small> s</small>" in minute
-    assert minute.index("Writes lost") < minute.index("Throughput") < minute.index("What limits these figures")
+    assert minute.index("Writes lost") < minute.index("Throughput") < minute.index("Caveats")
 
 
 def test_it_asks_for_nothing(minute):
@@ -114,7 +114,7 @@ def test_thresholds_stand_above_the_graphs_the_broken_first():
     page = html([report_of(RunData("one", result=result(thresholds=(held, broken))))])
     assert "failed: threshold broken" in page
     assert "failed (threshold broken): " in page
-    places = [page.index(words) for words in ("✖ write.p(99)&lt;50ms", "✔ write.p(99)&lt;200ms", "What limits")]
+    places = [page.index(words) for words in ("✖ write.p(99)&lt;50ms", "✔ write.p(99)&lt;200ms", "Caveats")]
     assert places == sorted(places)
 
 

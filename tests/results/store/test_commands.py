@@ -40,7 +40,7 @@ def test_the_list_has_a_row_for_each_run(tmp_path):
     heading, newest, oldest = said(tmp_path).splitlines()
     assert heading.split("  ")[0] == "run"
     assert newest.split()[0] == folders[1].id
-    assert newest.endswith("broken off")
+    assert newest.endswith("aborted")
     assert oldest.split() == [folders[0].id, "before", "88.0", "110", "12", "1", "-", "0", "ok"]
     assert said(tmp_path, "list") == said(tmp_path)
 
@@ -81,7 +81,7 @@ def test_since_is_a_span_or_a_moment():
 
 
 def test_nothing_is_there(tmp_path):
-    assert said(tmp_path) == f"no runs are kept in {tmp_path}"
+    assert said(tmp_path) == f"no runs are saved in {tmp_path}"
     assert json.loads(said(tmp_path, "--json")) == {"runs": []}
     assert "nowhere is not there" in refused(tmp_path / "nowhere")
 
@@ -146,10 +146,10 @@ def test_removing_without_a_terminal_needs_yes(tmp_path):
         (["rm", "nothing"], "has the id 'nothing'"),
         (["prune"], "prune takes --keep N"),
         (["prune", "3"], "prune takes --keep N"),
-        (["list", "all"], "list takes no words"),
-        (["--keep", "3"], "--keep does not go with confman-tui runs list; it belongs to runs prune"),
-        (["show", "latest", "--label", "x"], "--label does not go with confman-tui runs show"),
-        (["label", "latest", "x", "--yes"], "--yes does not go with confman-tui runs label"),
+        (["list", "all"], "list takes no arguments"),
+        (["--keep", "3"], "--keep can't be used with confman-tui runs list; it belongs to runs prune"),
+        (["show", "latest", "--label", "x"], "--label can't be used with confman-tui runs show"),
+        (["label", "latest", "x", "--yes"], "--yes can't be used with confman-tui runs label"),
     ],
 )
 def test_wrong_use(tmp_path, words, message):

@@ -49,12 +49,12 @@ def test_of_a_newer_version_what_is_understood_is_taken(folder):
     ("text", "why"),
     [
         ('{"kind": "scen', "is broken"),
-        ("[]", "is not the file of a kept run"),
-        ('{"kind": "war", "started": 1}', "is not the file of a kept run"),
-        ('{"kind": "drill"}', "is not the file of a kept run"),
-        ('{"kind": "drill", "started": NaN}', "is not the file of a kept run"),
-        ('{"kind": "drill", "started": 1, "users": -3}', "is not the file of a kept run"),
-        ("[" * 100_000, "is not the file of a kept run"),
+        ("[]", "is not the file of a saved run"),
+        ('{"kind": "war", "started": 1}', "is not the file of a saved run"),
+        ('{"kind": "drill"}', "is not the file of a saved run"),
+        ('{"kind": "drill", "started": NaN}', "is not the file of a saved run"),
+        ('{"kind": "drill", "started": 1, "users": -3}', "is not the file of a saved run"),
+        ("[" * 100_000, "is not the file of a saved run"),
         ('{"kind": "drill", "started": 1, "schema_version": 99, "id": 5, "figures": {"rps": 1e999}}', "is not the"),
     ],
 )

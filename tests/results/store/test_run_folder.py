@@ -68,9 +68,9 @@ def test_a_file_that_can_not_be_placed_is_reported_and_the_earlier_one_stays_who
 
 def test_a_folder_that_can_not_be_made(tmp_path):
     (tmp_path / RUNS).write_text("no folder")
-    with pytest.raises(ResultsError, match=f"{tmp_path / RUNS}: the run can't be kept there"):
+    with pytest.raises(ResultsError, match=f"{tmp_path / RUNS}: the run can't be saved there"):
         RunFolder(tmp_path, manifest())
-    with pytest.raises(ResultsError, match="the run can't be kept there"):
+    with pytest.raises(ResultsError, match="the run can't be saved there"):
         RunFolder(Path("/proc/self"), manifest())
 
 

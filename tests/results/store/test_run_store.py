@@ -52,7 +52,7 @@ def test_an_id_may_be_shortened_as_long_as_it_fits_one(tmp_path):
     assert store.find(second.id).id == second.id == store.find("latest").id == store.find("read").id
     assert store.find(first.id).id == first.id, "a whole id is no beginning of another"
     assert store.find(numbered.id[-3:]).id == numbered.id
-    with pytest.raises(UsageError, match=f"'write' fits 2 runs: {numbered.id}, {first.id}"):
+    with pytest.raises(UsageError, match=f"'write' matches 2 runs: {numbered.id}, {first.id}"):
         store.find("write")
     with pytest.raises(UsageError, match=r"no run in .* has the id 'nothing'; `confman-tui runs` lists them"):
         store.find("nothing")
@@ -67,14 +67,14 @@ def test_an_id_may_be_shortened_as_long_as_it_fits_one(tmp_path):
 def test_of_many_candidates_some_are_named(tmp_path):
     for number in range(8):
         kept(tmp_path, number)
-    with pytest.raises(UsageError, match=r"fits 8 runs: .* and 3 more"):
+    with pytest.raises(UsageError, match=r"matches 8 runs: .* and 3 more"):
         RunStore(tmp_path).find("write")
 
 
 def test_no_runs_and_no_folder(tmp_path):
     assert RunStore(tmp_path).runs() == ()
     assert list(tmp_path.iterdir()) == [], "looking leaves nothing"
-    with pytest.raises(UsageError, match="no runs are kept in"):
+    with pytest.raises(UsageError, match="no runs are saved in"):
         RunStore(tmp_path).find("latest")
     with pytest.raises(ResultsError, match="nowhere is not there"):
         RunStore(tmp_path / "nowhere").runs()
@@ -147,7 +147,7 @@ def test_a_run_that_is_under_way_stays(tmp_path):
     another = kept(tmp_path, 1, complete=False, ended=None, writer_pid=os.getpid(), writer_started=started - 100)
     store = RunStore(tmp_path)
     assert [one.id for one in store.beyond(0)] == [another.id], "the number was given to another process since"
-    with pytest.raises(UsageError, match="is under way"):
+    with pytest.raises(UsageError, match="is in progress"):
         store.remove([another.id, running.id])
     assert len(store.runs()) == 2, "nothing is removed then"
 
@@ -203,7 +203,7 @@ def test_a_damaged_index_is_reported_and_rebuilt(tmp_path, damage):
             database.execute(change)
         database.close()
     assert store.runs() == before
-    assert damage == "rows" or "was damaged, so it is made anew" in store.problems[0]
+    assert damage == "rows" or "was damaged, so it is rebuilt" in store.problems[0]
     assert store.runs() == before
     assert store.problems == ()
 

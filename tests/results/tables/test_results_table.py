@@ -31,17 +31,17 @@ def test_the_table_of_a_series():
         "read-10u            7,965            0  531.0    0.51    81.2     110   1,630    1,000",
         "write-10u: after a redirect: 3 requests",
         "read-10u: after a redirect: 3 requests",
-        "peak read throughput: 531.0 req/s (read-10u: 10 users without pauses)",
-        "peak write throughput: 88.0 req/s (write-10u: 10 users with pauses of 50 to 100 ms)",
+        "peak read throughput: 531.0 req/s (read-10u: 10 users without think time)",
+        "peak write throughput: 88.0 req/s (write-10u: 10 users with think time of 50 to 100 ms)",
         "no ratio of reads to writes: no scenarios that only read and only write ran with as many users and",
-        "    the same pauses (read-10u and write-stress-10u do)",
+        "    the same think time (read-10u and write-stress-10u do)",
         "writes: ok: 1,320 acknowledged, 1,320 read back, 0 lost, 0 stale, 0 phantom, 1 of 4 unknown present",
         "elections: 1",
-        "  write-10u, 4.98 s: no write for 1.62 ± 0.02 s; kill 127.0.0.1:6100 (drill)",
+        "  write-10u, 4.98 s: write downtime 1.62 ± 0.02 s; kill 127.0.0.1:6100 (drill)",
         "  write-10u, 5.12 s: 127.0.0.1:6100 lost as leader",
         "  write-10u, 6.43 s: 127.0.0.1:6200 elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (drill)",
         "",
-        "req/s and times: successful requests only; entries: what the cluster held before the scenario",
+        "req/s and latency: successful requests only; keys: in the cluster when the scenario started",
     ]
 
 
@@ -61,7 +61,7 @@ def test_a_scenario_without_any_success():
 
 
 def test_what_watching_added_is_mentioned_from_one_per_cent_of_the_requests_on():
-    line = "write-10u: watching added 5 health polls, 3 probe writes and 6 scrapes of metrics (alert for 1.5 s)"
+    line = "write-10u: monitoring added 5 health polls, 3 probe writes and 6 metric scrapes (fast polling for 1.5 s)"
     for requests, mentioned in ((1399, True), (1400, False)):
         watch = WatchUse(WatchPace(), polls=5, probe_writes=3, alert_s=1.5, scrapes=6)
         run = result_samples.result(outcome=result_samples.outcome(requests=requests), watch=watch)
@@ -83,10 +83,10 @@ def test_peaks_of_like_with_like_have_a_ratio():
     suite leaves out of its peak."""
     lines = _peaks(_rates("write-10u", 0, 110), _rates("read-10u", 600, 0), _rates("write-stress-10u", 0, 120))
     assert lines == [
-        "peak read throughput: 600.0 req/s (read-10u: 10 users without pauses)",
-        "peak write throughput: 120.0 req/s (write-stress-10u: 10 users without pauses); without it, as the original "
-        "suite counts: 110.0 (write-10u: 10 users with pauses of 50 to 100 ms)",
-        "reads to writes, 10 users each, without pauses: 5.00 (read-10u to write-stress-10u)",
+        "peak read throughput: 600.0 req/s (read-10u: 10 users without think time)",
+        "peak write throughput: 120.0 req/s (write-stress-10u: 10 users without think time); without it, as the "
+        "original suite counts: 110.0 (write-10u: 10 users with think time of 50 to 100 ms)",
+        "reads to writes, 10 users each, without think time: 5.00 (read-10u to write-stress-10u)",
     ]
 
 
@@ -110,11 +110,11 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     verified = Verification(acknowledged=1742, checked=1742, by_probe=7)
     outcome = result_samples.outcome(writes_ok=1735)
     table = results_table([result_samples.result(outcome=outcome, verification=verified)])
-    assert "writes: ok: 1,742 acknowledged (7 of them the probe's), 1,742 read back" in table
+    assert "writes: ok: 1,742 acknowledged (7 by the probe), 1,742 read back" in table
     assert "warm-up" not in table
     outcome = result_samples.outcome(writes_ok=1700)
     table = results_table([result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)])
-    assert "writes: 35 of them were acknowledged in the warm-up, which the figures leave out" in table
+    assert "writes: 35 of them were acknowledged in the warm-up, which the results exclude" in table
 
 
 def test_a_stall_without_an_election_is_none():
@@ -146,12 +146,12 @@ def test_tiers_stand_apart():
 @pytest.mark.parametrize(
     ("verification", "said"),
     [
-        (Verification(), "0 acknowledged, 0 read back: nothing to judge"),
-        (Verification(acknowledged=9, asked=False), "9 acknowledged, 0 read back: nothing to judge"),
-        (Verification(acknowledged=9), "writes of write-10u: NOT JUDGED: 9 acknowledged, 0 read back"),
+        (Verification(), "0 acknowledged, 0 read back: nothing to check"),
+        (Verification(acknowledged=9, asked=False), "9 acknowledged, 0 read back: nothing to check"),
+        (Verification(acknowledged=9), "writes of write-10u: INCONCLUSIVE: 9 acknowledged, 0 read back"),
         (
             Verification(acknowledged=9, checked=4, unread=5),
-            "writes of write-10u: NOT JUDGED: 9 acknowledged, 4 read back",
+            "writes of write-10u: INCONCLUSIVE: 9 acknowledged, 4 read back",
         ),
         (Verification(acknowledged=9, checked=9, lost=1), "writes: LOST WRITES: 9 acknowledged, 9 read back"),
         (Verification(acknowledged=9, checked=9, phantom=1), "writes: PHANTOM WRITES: 9 acknowledged, 9 read back"),
@@ -162,11 +162,11 @@ def test_tiers_stand_apart():
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=1, nodes=3, unproven=9),
-            "NOT JUDGED: 9 acknowledged, 9 read back from 1 of 3 nodes, 9 on too few nodes",
+            "INCONCLUSIVE: 9 acknowledged, 9 read back from 1 of 3 nodes, 9 on too few nodes",
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=2, nodes=3, not_caught_up=4),
-            "NOT JUDGED: 9 acknowledged, 9 read back from 2 of 3 nodes, 4 not caught up",
+            "INCONCLUSIVE: 9 acknowledged, 9 read back from 2 of 3 nodes, 4 not caught up",
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=3, nodes=3, phantom=3, late=1),
@@ -207,12 +207,12 @@ def test_no_line_is_wider_than_a_hundred_columns(failed, ok, name, note, gap):
 def test_timeouts_are_named_with_the_setting_that_makes_them():
     outcome = result_samples.outcome(requests=40, failures=40, failures_by_cause={Cause.TIMEOUT: 40}, writes_ok=0)
     slow = result_samples.result(outcome=outcome, request_timeout_s=2.5)
-    assert "write-10u: 40 requests without an answer within 2.5 s (--request-timeout)" in results_table([slow])
+    assert "write-10u: 40 requests timed out after 2.5 s (--request-timeout)" in results_table([slow])
     assert "--request-timeout" not in results_table([result_samples.result()])
 
 
 def test_the_durability_of_the_demo_clusters_writes_is_stated_below_its_figures():
-    kernels, disks = "with the kernels of a majority", "on the disks of a majority of the nodes (--demo-fsync)"
+    kernels, disks = "not fsynced", "on a majority (--demo-fsync)"
     for fsync, expected, absent in ((False, kernels, disks), (True, disks, kernels)):
         table = results_table([result_samples.result(fsync=fsync)])
         assert expected in table
@@ -232,7 +232,7 @@ def test_returns_and_nodes_without_reads_are_named_where_there_were_any():
     assert "write-10u: 127.0.0.1:6100 served no reads for 5.2 s while others did (by polls)" in lines
     assert "127.0.0.1:6200 served" not in lines
     early = result_samples.result(returns=(result_samples.node_return(over=False, dip_s=None),))
-    assert "caught up after 0.11 s; the run ended before its cost was known" in " ".join(results_table([early]).split())
+    assert "caught up after 0.11 s; the run ended before it had recovered" in " ".join(results_table([early]).split())
 
 
 def test_redirects_that_led_away_are_named_with_their_target():

@@ -77,7 +77,7 @@ def test_a_wrong_file_names_itself_and_what_is_allowed(tmp_path, file, named):
         (
             {"threshold": ["read-1u: write.p(99)<1"]},
             {},
-            ["can never be judged", "read-1u only reads", "write has no figures"],
+            ["can never be checked", "read-1u only reads", "write has no results"],
         ),
         ({"threshold": ["drill: read.p(99)<1"]}, {}, ["drill only writes"]),
         (

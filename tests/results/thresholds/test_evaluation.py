@@ -134,7 +134,7 @@ def test_many_thresholds_read_a_histogram_once(monkeypatch):
             replace(RESULT, verification=replace(KEPT, unread=3, note="stopped after 80")),
             "stopped after 80",
         ),
-        ("write.p(99)[10s]<50ms", RESULT, "while a run goes on"),
+        ("write.p(99)[10s]<50ms", RESULT, "checked during a run"),
         ("reads.stale.max<500ms", replace(RESULT, reads_verdict=None), "--check-reads"),
         ("reads.stale.count==0", replace(RESULT, reads_verdict=ReadsVerdict(note="too few reads")), "too few reads"),
     ],
@@ -174,8 +174,8 @@ def test_each_that_was_not_held_is_a_reason_of_its_own():
     ended = tuple(map(judged, ("write.p(99)<50ms", "failures.rate<1%", "elections.count==0")))
     reasons = verdict_of(replace(RESULT, thresholds=ended)).reasons
     assert [(reason.code, reason.text) for reason in reasons] == [
-        (9, "threshold write.p(99)<50ms is broken: 110 ms"),
-        (9, "threshold elections.count==0 is broken: 1"),
+        (9, "threshold write.p(99)<50ms failed: 110 ms"),
+        (9, "threshold elections.count==0 failed: 1"),
     ]
     assert count_words(ended) == "2 of 3 thresholds broken"
 
@@ -184,7 +184,7 @@ def test_table_and_json_hold_them_and_old_files_load():
     ended = tuple(map(judged, ("write.p(99)<50ms", "failures.rate<1%", "read.p(99)<5ms")))
     result = replace(RESULT, thresholds=ended)
     table = results_table([result])
-    assert "thresholds:\n  write-10u: ✖ write.p(99)<50ms: broken at 110 ms\n" in table
+    assert "thresholds:\n  write-10u: ✖ write.p(99)<50ms: failed at 110 ms\n" in table
     assert "  write-10u: ✔ failures.rate<1%: 0.901 %\n" in table
     assert "  write-10u: ✖ read.p(99)<5ms: unknown (no read succeeded)" in table
     document = scenario_document(result)
@@ -253,10 +253,10 @@ def test_text_of_a_damaged_file_is_one_line():
 def test_a_drill_shows_thresholds_in_its_verdict_its_table_and_its_document():
     thresholds = tuple(map(judged, ("unavailable.max<1s", "lost.count==0")))
     load = replace(RESULT, name="drill", thresholds=thresholds, reads_verdict=None)
-    ended = with_load(DrillEnded((), KEPT, "1 of 1 rounds judged"), load)
+    ended = with_load(DrillEnded((), KEPT, "1 of 1 rounds checked"), load)
     assert ended.exit_code == 9
-    assert ended.verdict == "1 of 1 rounds judged; 1 of 2 thresholds broken"
-    assert "thresholds:\n  ✖ unavailable.max<1s: broken at 1.62 s\n  ✔ lost.count==0: 0\n" in drill_table(ended)
+    assert ended.verdict == "1 of 1 rounds checked; 1 of 2 thresholds broken"
+    assert "thresholds:\n  ✖ unavailable.max<1s: failed at 1.62 s\n  ✔ lost.count==0: 0\n" in drill_table(ended)
     assert [one["state"] for one in drill_document(ended)["thresholds"]] == ["broken", "held"]
     late = drill_with_late(ended, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
     assert late.thresholds == ended.thresholds
@@ -270,7 +270,7 @@ def test_a_series_shows_the_thresholds_of_each_step(tmp_path):
     )
     saved = save_series(replace(series, points=points), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     table = series_table(saved)
-    assert "thresholds:\n  read-10u, 1 user: ✖ read.rps>500: broken at 100/s\n" in table
+    assert "thresholds:\n  read-10u, 1 user: ✖ read.rps>500: failed at 100/s\n" in table
     assert "  read-10u, 10 users: ✔ read.rps>500: 900/s" in table
     back = read_series(Path(saved.files[-1]))
     assert [point.results[0].thresholds for point in back.points] == [one.results[0].thresholds for one in points]
@@ -295,5 +295,5 @@ def test_elections_count_by_cause(text, state, value):
 
 def test_undetermined_causes_leave_a_threshold_unjudged():
     ended = judged("elections.spurious==0")
-    assert (ended.state, ended.why) == (ThresholdState.UNKNOWN, "the causes of its elections were not judged")
+    assert (ended.state, ended.why) == (ThresholdState.UNKNOWN, "the causes of its elections were not checked")
     assert judged("elections.spurious==0", replace(RESULT, elections=())).state is ThresholdState.HELD

@@ -109,7 +109,7 @@ def test_window_scenario_and_abort():
     [
         ("wirte.p(99)<50ms", 1, ["'wirte'", "did you mean write?", "unavailable"]),
         ("writes.stalled.count==0", 1, ["did you mean writes.stale?"]),
-        ("p(99)<50", 1, ["a metric and a full stop", "requests"]),
+        ("p(99)<50", 1, ["a metric and a dot", "requests"]),
         ("write<50ms", 6, ["what of write", "p(N)", "rps"]),
         ("write.p99<50ms", 7, ["write has no 'p99'", "p(N)"]),
         ("write.total<50ms", 7, ["write has no 'total'"]),
@@ -127,7 +127,7 @@ def test_window_scenario_and_abort():
         ("write.p(99)[0s]<5ms", 12, ["from 1 to 600"]),
         ("write.p(99)[10]<5ms", 12, ["such as [10s]"]),
         ("write.p(99)[700s]<5ms", 12, ["from 1 to 600"]),
-        ("write.p(99)<50ms abrot", 18, ["nothing but abort"]),
+        ("write.p(99)<50ms abrot", 18, ["only abort"]),
         ("write.p(99)<50msabort", 15, ["'msabort'"]),
         ("write-10: write.p(99)<50ms", 1, ["no such scenario", "did you mean write-10u?", "drill"]),
         ("write-0u: write.p(99)<50ms", 1, ["no such scenario"]),

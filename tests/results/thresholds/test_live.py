@@ -128,7 +128,7 @@ def test_a_window_that_was_never_full_or_had_nothing_to_judge_is_unknown():
     ended = run.live.final(result_samples.result())
     assert [one.state for one in ended] == [UNKNOWN, UNKNOWN, HELD, HELD]
     assert ended[0].why == "no window was full, the run lasted 2.2 s"
-    assert ended[1].why == "nothing to judge in 1 of 2 windows"
+    assert ended[1].why == "nothing to check in 1 of 2 windows"
 
 
 def test_a_throughput_of_none_breaks_a_window():

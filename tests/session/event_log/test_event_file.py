@@ -169,7 +169,7 @@ def test_a_newer_version_is_reported_and_read_as_far_as_possible(tmp_path):
 def test_other_files_are_refused(tmp_path, content):
     path = tmp_path / "events.ndjson.gz"
     path.write_bytes(content)
-    with pytest.raises(ResultsError, match="is no file of events, or its beginning is damaged"):
+    with pytest.raises(ResultsError, match="is not an event log, or its beginning is damaged"):
         EventsReader(path)
 
 
@@ -193,7 +193,7 @@ def test_a_bomb_is_cut(tmp_path, monkeypatch):
     assert [event for _, event in reader] == [notice(0)[1], notice(0)[1]]
     assert reader.damaged == 1
     assert reader.cut
-    assert "more than is read" in reader.remark
+    assert "the read" in reader.remark
 
 
 def test_a_full_disk_is_reported_once_and_the_run_goes_on(tmp_path):

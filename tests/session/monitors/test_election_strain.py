@@ -42,7 +42,7 @@ def test_a_round_that_was_given_up_shows_in_the_answer_that_it_waited_for():
     activity = NodeActivity(STOOD - 1.7, STOOD + 0.1, appends=Durations(1, 1509.0, 1509.0, 1509.0), to_follower=1)
     metrics.add(NodeScrape(OLD, STOOD + 0.1, activity=activity))
     again = replace(SPURIOUS, new_leader=OLD)
-    words = "it answered; on the old leader a follower's answer to a heartbeat took 1,509 ms, in the 2 s around it"
+    words = "it answered; on the old leader a follower's heartbeat response took 1,509 ms, in the 2 s around it"
     assert {ElectionStrain(metrics).explained(one).evidence for one in (SPURIOUS, again)} == {words}
 
 

@@ -100,7 +100,7 @@ async def test_a_stale_read_is_shown_at_once_and_judged_at_the_end():
     verdict = await check.end("write-10u")
     assert verdict is not None
     assert (verdict.stale, verdict.reads, verdict.refused, verdict.stale_by_node) == (1, 2, 1, {B: 1})
-    assert verdict.note == "1 of 1 registers had fewer than 20 reads: too few to judge"
+    assert verdict.note == "1 of 1 registers had fewer than 20 reads: too few to check"
     assert isinstance(events[-1], ReadsJudged)
     check.begin("write-10u")
     assert len(set(registers.run_ids)) == 2, "no run writes another's registers"
@@ -176,14 +176,14 @@ def test_the_verdict_in_words():
     assert read_check_words(UNEXPLAINED) == "100 read, 2 stale (up to 0.50 ± 0.01 s, :6200 2): not linearizable"
     assert short_read_check_words(UNEXPLAINED) == "2 stale reads, up to 0.50 ± 0.01 s old"
     few = ReadsVerdict(reads=5, refused=3, registers=1, note="too few")
-    assert read_check_words(few) == "5 read, 3 without an answer, none stale: not judged (too few)"
-    assert short_read_check_words(few) == "reads not judged"
+    assert read_check_words(few) == "5 read, 3 without an answer, none stale: inconclusive (too few)"
+    assert short_read_check_words(few) == "reads inconclusive"
     wrong = ReadsVerdict(
         reads=30, registers=1, linearizable=False, wrong=1, monotonic_broken=2, read_your_writes_broken=1
     )
     assert read_check_words(wrong) == (
-        "30 read, none stale, 1 of its writer's own older than it wrote, 2 older than the same client had read, "
-        "1 of what nobody had written: not linearizable"
+        "30 read, none stale, 1 read-your-writes violation(s), 2 monotonic-read violation(s), 1 returned a value that "
+        "was never written: not linearizable"
     )
 
 

@@ -46,7 +46,7 @@ async def test_rounds_are_measured_and_judged(kind):
         busy = [count for at, count in round_.ok_per_tenth if at < -0.15 or at > 1.2]
         assert set(quiet) == {0}
         assert min(busy) >= 4
-    assert "3 of 3 rounds judged" in ended.verdict
+    assert "3 of 3 rounds checked" in ended.verdict
     assert "no acknowledged write lost" in ended.verdict
     assert host.down == {}
 
@@ -295,7 +295,7 @@ async def test_with_too_few_writes_in_the_outage_it_is_not_judged(outage, every,
     ended = await run_rounds(host, replace(PLAN, rounds=1, max_unavailable_s=60.0))
     assert ended.rounds[0].judged is judged
     assert ended.exit_code == (0 if judged else 4)
-    assert judged or "too few writes to judge" in ended.rounds[0].reason
+    assert judged or "too few writes to measure" in ended.rounds[0].reason
 
 
 # The verdict
@@ -312,7 +312,7 @@ def measured(gap, judged=True):
 ONE = replace(PLAN, rounds=1)
 LIMIT = replace(ONE, max_unavailable_s=1.0)
 LOST = replace(KEPT, lost=2)
-NOTHING = Verification(unknown=5, note="nothing to judge: no write was acknowledged")
+NOTHING = Verification(unknown=5, note="nothing to check: no write was acknowledged")
 
 
 @pytest.mark.parametrize(
@@ -322,18 +322,25 @@ NOTHING = Verification(unknown=5, note="nothing to judge: no write was acknowled
         ([measured(None)], KEPT, LIMIT, {}, 0, "limit of 1 s held"),
         ([measured(1.1)], KEPT, LIMIT, {}, 4, "broken in 1 of 1"),
         ([measured(0.9), measured(None, judged=False)], KEPT, LIMIT, {}, 4, "could not be shown in 1 of 2"),
-        ([measured(0.9), measured(None, judged=False)], KEPT, ONE, {}, 0, "1 of 1 rounds judged"),
-        ([measured(None, judged=False)], KEPT, ONE, {}, 1, "0 of 1 rounds judged"),
+        ([measured(0.9), measured(None, judged=False)], KEPT, ONE, {}, 0, "1 of 1 rounds checked"),
+        ([measured(None, judged=False)], KEPT, ONE, {}, 1, "0 of 1 rounds checked"),
         ([], KEPT, LIMIT, {}, 4, "could not be shown"),
         ([measured(0.9)], KEPT, ONE, {"gone": "http://x:1 did not come back"}, 4, "http://x:1 did not come back"),
         ([measured(0.9)], KEPT, ONE, {"unrecovered": 1}, 4, "did not come back"),
         ([measured(9.9)], LOST, LIMIT, {"gone": "x"}, 5, "2 acknowledged writes lost"),
         ([measured(0.9)], replace(KEPT, phantom=1), ONE, {}, 5, "1 refused write present"),
-        ([measured(0.9)], NOTHING, ONE, {}, 11, "not judged (nothing to judge"),
-        ([measured(0.9)], replace(KEPT, unread=20, note="stopped after 80 of 100"), ONE, {}, 11, "not judged (stopped"),
+        ([measured(0.9)], NOTHING, ONE, {}, 11, "inconclusive (nothing to check"),
+        (
+            [measured(0.9)],
+            replace(KEPT, unread=20, note="stopped after 80 of 100"),
+            ONE,
+            {},
+            11,
+            "inconclusive (stopped",
+        ),
         ([measured(0.9)], replace(KEPT, diverged=4), ONE, {}, 5, "4 acknowledged writes different on a node for good"),
-        ([measured(0.9)], replace(KEPT, not_caught_up=4, note="4 differ"), ONE, {}, 11, "not judged (4 differ)"),
-        ([measured(0.9)], replace(KEPT, nodes_read=1, nodes=3, note="1 of 3"), ONE, {}, 11, "not judged (1 of 3)"),
+        ([measured(0.9)], replace(KEPT, not_caught_up=4, note="4 differ"), ONE, {}, 11, "inconclusive (4 differ)"),
+        ([measured(0.9)], replace(KEPT, nodes_read=1, nodes=3, note="1 of 3"), ONE, {}, 11, "inconclusive (1 of 3)"),
         ([measured(0.9)], None, ONE, {}, 0, "not verified"),
         ([measured(0.9)], replace(KEPT, stale=3), ONE, {}, 0, "3 stale"),
         ([measured(0.9)], replace(KEPT, checked=7), ONE, {}, 0, "lost among the 7 that were read back"),

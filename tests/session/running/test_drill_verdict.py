@@ -21,12 +21,10 @@ from tests.support import result_samples
     ],
 )
 def test_a_drill_says_it_in_its_verdict(code, strict, expected, state):
-    bound = GeneratorBound(4, "the load's loop was up to 45 ms late", "fewer users")
+    bound = GeneratorBound(4, "event-loop lag up to 45 ms", "fewer users")
     before = (errors.ExitReason(code, "drill: something"),) if code else ()
     ended = DrillEnded((), None, "5 rounds, nothing lost", before)
     load = result_samples.result(verification=None, generator_bound=bound, strict=strict)
     judged = with_load(ended, load)
     assert (judged.exit_code, verdict_of(judged).state) == (expected, state)
-    assert judged.verdict == (
-        "5 rounds, nothing lost; the generator was the limit: the load's loop was up to 45 ms late"
-    )
+    assert judged.verdict == ("5 rounds, nothing lost; the generator was the limit: event-loop lag up to 45 ms")

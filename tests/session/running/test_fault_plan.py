@@ -24,7 +24,7 @@ def test_every_run_that_was_asked_for_must_be_long_enough():
     ]
     for flags in shorter:
         asked: Given = {**HEADLESS, "faults": "kill leader @10s for 6s", **flags}
-        with pytest.raises(UsageError, match=r"--faults: 'kill leader @10s for 6s' is behind the end of the run"):
+        with pytest.raises(UsageError, match=r"--faults: 'kill leader @10s for 6s' is after the end of the run"):
             check_faults(resolve("bench", asked, {}).settings)
     check_faults(resolve("bench", {**HEADLESS, "faults": "kill leader @10s for 6s", "warmup": "1s"}, {}).settings)
 

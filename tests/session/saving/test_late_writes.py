@@ -129,7 +129,7 @@ async def test_the_writes_of_an_interrupted_run_are_not_judged(tmp_path):
     assert (verified.checked, verified.unread, verified.missed) == (0, len_of(verified), True)
     assert session.exit_reasons.code == EXIT_UNJUDGED
     (line,) = session.exit_reasons.lines()
-    assert line.startswith("exit code 11: write-1u: acknowledged writes could not be judged: ")
+    assert line.startswith("exit code 11: write-1u: acknowledged writes could not be checked: ")
 
 
 def len_of(verified):

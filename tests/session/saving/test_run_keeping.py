@@ -179,7 +179,7 @@ async def test_a_run_that_can_not_be_kept_is_reported_at_once_and_still_runs(tmp
     noticed = next(n for n, event in enumerate(recorded.events) if isinstance(event, NoticeGiven) and event.calls_for)
     seconds = next(n for n, event in enumerate(recorded.events) if isinstance(event, SampleRecorded))
     assert noticed < seconds
-    assert recorded.texts().count("the run can't be kept there") == 1
+    assert recorded.texts().count("the run can't be saved there") == 1
     for kind in FILES:
         assert (tmp_path / "results" / f"small-write-1u_{kind}").is_file()
 

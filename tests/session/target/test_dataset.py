@@ -225,11 +225,11 @@ async def test_a_cluster_that_was_lost_while_seeding_can_be_tried_again(cluster,
     """Its own claim of the first try stands on the cluster; that must not refuse the second."""
 
     async def lost(*arguments):
-        raise ClusterError("the cluster took nothing for 30 s")
+        raise ClusterError("the cluster accepted no request for 30 s")
 
     async with benchmark(cluster, tmp_path) as (session, _):
         monkeypatch.setattr("confman_tui.workloads.data.seeding.seed", lost)
-        with pytest.raises(ClusterError, match="took nothing"):
+        with pytest.raises(ClusterError, match="accepted no request"):
             await session.open()
         monkeypatch.undo()
         await session.open()

@@ -69,7 +69,7 @@ async def test_of_waiting_requests_the_newest_counts(renderer):
     assert widths[0] == 30, "the first was sent at once"
     assert 59 in widths
     assert 77 in widths
-    assert len(widths) == 3, "one under way, of the rest the newest, and the other graph's"
+    assert len(widths) == 3, "one in progress, of the rest the newest, and the other graph's"
 
 
 async def test_forgotten_widgets_get_no_answer(renderer):

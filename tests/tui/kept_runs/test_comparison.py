@@ -58,7 +58,7 @@ async def test_two_runs_side_by_side(sizes, tmp_path):
             await board.drawn()
             text = whole_text(board)
             assert text.index("16:00") < text.index("16:01"), "the older one is the old one, however they were marked"
-            for words in ("throughput", "p99 ms", "too few runs to judge", "old: kill :6100", "new: kill :6100"):
+            for words in ("throughput", "p99 ms", "too few runs to tell", "old: kill :6100", "new: kill :6100"):
                 assert words in " ".join(text.split())
             if size[0] >= 120:
                 for words in ("latency by percentile", "latency histogram", "p99", "▄ new"):
@@ -94,11 +94,11 @@ async def test_runs_that_are_not_comparable_are_marked_and_still_shown(tmp_path)
     screen_runs.keep(tmp_path, screen_runs.result(started=START + 60), users=50)
     async with open_screen(tmp_path) as board:
         await compared(board)
-        assert "▲ NOT COMPARABLE, compared all the same: users: 10 against 50" in board.text()
+        assert "▲ NOT COMPARABLE, compared anyway: users: 10 against 50" in board.text()
         assert "throughput" in board.text()
         await board.press("escape", "escape")
         drill = next(event for event in screen_story.drill(START, rounds=3) if isinstance(event, DrillEnded))
         screen_runs.keep_drill(tmp_path, drill, START + 600)
         await compared(board)
         assert isinstance(board.app.screen, HistoryScreen)
-        assert "they have no figures in common" in board.toasts()[-1]
+        assert "they have no metrics in common" in board.toasts()[-1]

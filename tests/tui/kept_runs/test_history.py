@@ -88,7 +88,7 @@ async def test_h_shows_the_runs_newest_first_and_what_is_asked_is_seen_whole(siz
 async def test_an_empty_history_says_that_there_is_no_run(tmp_path):
     async with open_screen(tmp_path / "none") as board:
         await board.press("h")
-        await works(board, lambda: "no run was kept in" in board.text(), "the empty folder read")
+        await works(board, lambda: "no saved runs in" in board.text(), "the empty folder read")
         for key in ("enter", "space", "c", "l", "d", "o"):
             await board.press(key)
             assert isinstance(board.app.screen, HistoryScreen)
@@ -107,7 +107,7 @@ async def test_a_column_sorts_by_key_and_by_click_and_a_filter_finds(tmp_path):
         header = next(at for at, line in enumerate(board.lines()) if "req/s" in line)
         await board.pilot.click(offset=(board.lines()[header].index("req/s") + 1, header))
         await board.pilot.pause()
-        assert "by req/s, greatest first" in board.text()
+        assert "by req/s, descending" in board.text()
         assert shown_ids(screen) == [ids[2], ids[1], ids[0]]
         await board.press("r")
         assert shown_ids(screen) == ids
@@ -259,7 +259,7 @@ async def test_kept_runs_are_not_read_while_load_is_made_here(tmp_path):
         await board.emit(*run)
         await board.press("h")
         assert board.at_home()
-        assert board.toasts()[-1].startswith("Not beside write-10u: reading kept runs would take time from its load")
+        assert board.toasts()[-1].startswith("Not during write-10u: reading saved runs would slow the load")
         await board.emit(PhaseChanged(Phase.IDLE, START + 9))
         screen = await opened(board, 3)
         await board.emit(*run)

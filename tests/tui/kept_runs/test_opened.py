@@ -74,7 +74,7 @@ async def test_enter_opens_details_and_graphs_as_they_were_live(sizes, tmp_path)
                     assert words in text
                 assert text.count("█") > 20, "the area of its requests"
             text = whole_text(board)
-            for words in ("throughput", "kill :6100 → :6200", "1.62 s without writes", "before the fix", "a processor"):
+            for words in ("throughput", "kill :6100 → :6200", "1.62 s write downtime", "before the fix", "a processor"):
                 assert words in text
             box = screen.query_one(Box)
             await at_the_end(board, box)
@@ -97,7 +97,7 @@ async def test_a_run_that_was_broken_off_shows_what_there_is(tmp_path):
         screen = await open_first(board)
         assert isinstance(screen, OpenedScenario)
         text = board.text()
-        assert "Without figures: broken off" in text
+        assert "No results: broken off" in text
         assert text.count("█") > 20, "its requests up to then"
 
 
@@ -116,7 +116,7 @@ async def test_damaged_files_are_reported_and_the_rest_is_shown(tmp_path):
         await open_first(board)
         text = whole_text(board)
         assert "summary.json is broken" in text
-        assert "Without figures" in text
+        assert "No results" in text
         assert "before the fix" in text
         await board.press("p")
         assert board.toasts()[-1].startswith("No replay: "), "there are no events"
@@ -127,7 +127,7 @@ async def test_a_drill_and_a_series_open_as_they_end(tmp_path):
     screen_runs.keep_drill(tmp_path / "drill", drill)
     async with open_screen(tmp_path / "drill") as board:
         assert isinstance(await open_first(board), OpenedDrill)
-        assert "rounds judged, 1.62 s without writes" in board.text()
+        assert "rounds checked, 1.62 s write downtime" in board.text()
         assert "p replay · o report" in board.text()
     screen_runs.keep_series(tmp_path / "series", result_samples.user_series({1: 1500.0, 10: 3000.0, 50: 3100.0}))
     async with open_screen(tmp_path / "series") as board:

@@ -38,7 +38,7 @@ async def test_the_users_keys_win_over_defaults_that_came_later(tmp_path):
     async with open_screen(tmp_path, keymap={"kill": "b"}) as board:
         assert "b kill leader" in board.text()
         log = " ".join(line.plain for line in board.app.state.log.lines)
-        assert "put data back: no key, since [keys] gives b to another action; put_back there sets one" in log
+        assert "reset data: no key, since [keys] gives b to another action; put_back there sets one" in log
         await board.press("b")
         await until(lambda: bool(board.asked("cause_fault")), "the fault")
         assert board.asked("put_back") == []

@@ -124,8 +124,8 @@ def test_wrong_input_is_named(tmp_path, capsys):
         ("report", run, "--format", "asciicast"): "report writes html, markdown, junit; asciicast is what export",
         ("export", run, "--format", "gif"): "is not known; choose from",
         ("export", run, "--size", "10x10"): "must be columns and rows from 60x20 to 250x100",
-        ("replay", run): "the screen needs a terminal",
-        ("replay", run, "--size", "120x40"): "--size does not go with confman-tui replay",
+        ("replay", run): "the TUI needs a terminal",
+        ("replay", run, "--size", "120x40"): "--size can't be used with confman-tui replay",
     }
     for words, sentence in cases.items():
         assert main([*words, *where]) == 2, words
@@ -136,7 +136,7 @@ def test_a_damaged_file_of_events_is_reported(tmp_path, capsys):
     folder = kept(tmp_path)
     (folder.path / "events.ndjson.gz").write_bytes(b"nonsense")
     assert main(["export", folder.id, "--output-dir", str(tmp_path)]) == 2
-    assert "is no file of events, or its beginning is damaged" in capsys.readouterr().err
+    assert "is not an event log, or its beginning is damaged" in capsys.readouterr().err
 
 
 def test_a_place_that_can_not_be_written_is_named(tmp_path, monkeypatch, capsys):

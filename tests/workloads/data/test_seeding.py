@@ -147,7 +147,7 @@ async def test_seeding_can_be_stopped_and_returns_the_written_keys(demo, go_on):
         names = namespaces_of(tier)
         found = set(await contents(client, leader, names))
         assert set(keys) <= found
-        assert len(found) < len(keys) + seeding.SMALL_AT_ONCE, "more than what was under way when it was cut off"
+        assert len(found) < len(keys) + seeding.SMALL_AT_ONCE, "more than what was in progress when it was cut off"
         await removal.remove(client, watch.leader, names, ignore, go_on)
         stop.set()
         await removal.remove(client, watch.leader, names, ignore, stop)
