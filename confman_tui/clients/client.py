@@ -49,6 +49,7 @@ from confman_tui.systems.interface import (
     StatusError,
     System,
 )
+from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
 
 _CLAIMS: Final = tuple(map(owner_namespace, TIERS))
 _OUTCOMES: Final = {
@@ -272,6 +273,17 @@ class ConfmanClient:
             if kind is PollKind.NOT_CONFMAN:
                 raise NotConfmanError(detail) from None
             raise UnreachableError(f"{self._short.get(node, node)} can't be reached: {detail}", kind) from None
+
+    async def members(self, node: str) -> MemberList | None:
+        """The cluster's members according to one node; None if the system does not list them."""
+        if not isinstance(self.system, ListsMembers):
+            return None
+        answer = await self._ask(node, self.system.members_request, limit=bounds.HEALTH_BYTES)
+        with _naming_in_errors(node, self.system):
+            listed = self.system.members(answer.body)
+        if len(listed.members) > MAX_MEMBERS or not any(member.voter for member in listed.members):
+            raise RejectedError(f"{node} lists no voter, or more than {MAX_MEMBERS} members")
+        return listed
 
     async def space_left(self, node: str) -> int | None:
         """Bytes that a node can still store; None: it has no such limit, or does not tell."""

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from confman_tui.clients.poll_kind import PollKind as PollKind
+from confman_tui.cluster.membership import Membership
 
 
 @dataclass(frozen=True, slots=True)
@@ -136,10 +137,30 @@ class ClusterView:
     nodes: tuple[NodeView, ...]
     """In the order they were configured."""
     leader: str | None = None
-    """The node that leads (says so, in the highest term seen), or None."""
+    """The node that leads (says so, in the highest term seen), or None. An unlisted leader appears as its
+    `Member.label`, which is not among `nodes`: send requests to `write_endpoint`."""
     term: int | None = None
     """The highest term seen."""
     leader_since: float | None = None
+    known_membership: Membership | None = None
+    """None if nothing is known beyond `nodes`. Use `membership`."""
+
+    @property
+    def membership(self) -> Membership:
+        """The cluster's members at this moment."""
+        return self.known_membership or Membership.assumed([view.node for view in self.nodes])
+
+    @property
+    def leader_is_unlisted(self) -> bool:
+        """Whether the leader is known only through its followers."""
+        return self.leader is not None and all(view.node != self.leader for view in self.nodes)
+
+    @property
+    def write_endpoint(self) -> str | None:
+        """Where to send a request for the leader: to itself or, if it is unlisted, to one of its followers."""
+        if not self.leader_is_unlisted:
+            return self.leader
+        return next((url for url in self.ready if self.node(url).names_leader == self.leader), None)
 
     def node(self, url: str) -> NodeView:
         """The view of one node; KeyError when it is not among the configured ones."""

@@ -7,6 +7,7 @@ so that the text tells the meaning. An entry or a list that does not exist is an
 from __future__ import annotations
 
 import json
+import re
 from base64 import b64encode
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -35,6 +36,7 @@ from confman_tui.systems.interface import (
     line,
 )
 from confman_tui.systems.json_list import ListParser
+from confman_tui.systems.members import Member, MemberList
 
 _T = TypeVar("_T")
 
@@ -46,6 +48,7 @@ _VALUE: Final = b'"Value":"'
 _TRUE: Final = b"true"
 _LEADER: Final = Request("GET", "/v1/status/leader")
 _SERVERS: Final = Request("GET", "/v1/operator/raft/configuration?stale")
+_SERVER_ID: Final = re.compile(r" ID:(\S+)")
 _REMEMBERED_POLLS: Final = 40
 """After so many polls without a change, term and vote are asked for again."""
 _EARLY_POLLS: Final = (1, 3, 7, 15)
@@ -96,6 +99,8 @@ class Consul:
         },
     )
     status_request = Request("GET", "/v1/agent/self")
+    members_request = _SERVERS
+    members_rejoin = True
     metrics = Metrics(
         "/v1/agent/metrics?format=prometheus",
         {
@@ -117,10 +122,14 @@ class Consul:
         no vote for 10 to 25 s: until then it is not ready, since the cluster can't spare another one."""
         try:
             answer = json.loads(body)
+            if "Server" in answer["Config"] and not answer["Config"]["Server"]:
+                name, version = line(answer["Config"]["NodeName"]), line(answer["Config"]["Version"])
+                return Status(False, False, 0, None, f"client agent {name}", version, proxy=True)
             raft, member = answer["Stats"]["raft"], answer["Member"]
             state, term, leader = raft["state"], raft["term"], answer["Stats"]["consul"]["leader_addr"]
             address = f"{_host(member['Addr'])}:{member['Tags']['port']}"
             votes = f"Suffrage:Voter ID:{answer['Config']['NodeID']} " in raft["latest_configuration"]
+            servers = tuple(map(line, _SERVER_ID.findall(raft["latest_configuration"])))
             version = line(answer["Config"]["Version"])
         except (ValueError, KeyError, TypeError, RecursionError):
             meaning = self.outcome(code, body).meaning
@@ -131,7 +140,16 @@ class Consul:
             raise StatusError(f"term {line(json.dumps(term), 40)} is not an integer", foreign=False)
         known = isinstance(leader, str) and leader != ""
         leads = state == "Leader" and known
-        return Status(leads, known and votes, int(term), leader if known else None, address, version)
+        return Status(leads, known and votes, int(term), leader if known else None, address, version, identity=servers)
+
+    def members(self, body: bytes) -> MemberList:
+        """See `ListsMembers`. Consul has no cluster ID, and servers don't advertise their HTTP address."""
+        return MemberList(
+            tuple(
+                Member(line(server["ID"]), line(server["Node"]), line(server["Address"]), server["Voter"] is True)
+                for server in json.loads(body)["Servers"]
+            )
+        )
 
     def status_reader(self) -> _Roles:
         """See `System`."""
@@ -248,6 +266,11 @@ class _Roles:
     def status(self, code: int, body: bytes) -> Status | None:
         asked, self.status_request = self.status_request, self._consul.status_request
         known = self._known
+        if known is not None and known.proxy:
+            # A client agent gets the leader from a server.
+            self.status_request = _LEADER
+            leader = line(body.decode("utf-8", "replace")).strip('"') if code == 200 else ""
+            return replace(known, ready=bool(leader), leader=leader or None)
         if known is not None and asked is _LEADER:
             self._polls += 1
             if code != 200 or body.strip() != json.dumps(known.leader).encode():
@@ -261,6 +284,9 @@ class _Roles:
                 self._may_list = False
         else:
             known = self._known = self._consul.status(code, body)
+            if known.proxy:
+                self.status_request = _LEADER
+                return None
             # without a leader, a server that has just started holds that request for 7 s
             if known.leader is not None and self._may_list:
                 self.status_request = _SERVERS

@@ -35,6 +35,7 @@ from confman_tui.systems.interface import (
     line,
 )
 from confman_tui.systems.json_list import ListParser
+from confman_tui.systems.members import Member, MemberList
 
 _T = TypeVar("_T")
 
@@ -60,6 +61,7 @@ _OF_MESSAGE: Final = (
     ("leader changed", Meaning.NO_LEADER, True),
     # the node knew no leader for 7 s, and proposed nothing
     ("context deadline exceeded", Meaning.NO_LEADER, True),
+    ("not supported for learner", Meaning.BUSY, True),
     ("request timed out", Meaning.NOT_REPLICATED, False),
     ("too many requests", Meaning.BUSY, True),
     # a node that finds its space used up while it applies a write has applied it
@@ -102,6 +104,8 @@ class Etcd:
         },
     )
     status_request = Request("POST", "/v3/maintenance/status", b"{}", _JSON)
+    members_request = Request("POST", "/v3/cluster/member/list", b"{}", _JSON)
+    members_rejoin = False
     metrics = Metrics(
         "/metrics",
         {
@@ -129,10 +133,32 @@ class Etcd:
         term = str(answer.get("raftTerm", header.get("raft_term", "0")))
         if not all(_is_number(one) for one in (member, leader, term)):
             raise StatusError("member, leader or term is not an integer from 0 to 2^64-1", foreign=False)
-        known = leader != "0"
+        known, cluster = leader != "0", str(header.get("cluster_id"))
         return Status(
-            known and leader == member, known, int(term), leader if known else None, member, line(answer["version"])
+            known and leader == member,
+            known,
+            int(term),
+            leader if known else None,
+            member,
+            line(answer["version"]),
+            identity=(_hex(cluster),) if _is_number(cluster) else (),
+            learner=answer.get("isLearner") is True,
         )
+
+    def members(self, body: bytes) -> MemberList:
+        """See `ListsMembers`. A member has no name and no client URL until it has started."""
+        answer = _parsed(body)
+        members = tuple(
+            Member(
+                id=_hex(member["ID"]),
+                name=line(member.get("name")) or _hex(member["ID"]),
+                raft_id=str(member["ID"]),
+                voter=not member.get("isLearner"),
+                client_urls=tuple(line(url, 300) for url in member.get("clientURLs", ())),
+            )
+            for member in answer["members"]
+        )
+        return MemberList(members, _hex(answer["header"]["cluster_id"]))
 
     def status_reader(self) -> StatusReader:
         """See `System`: each answer says everything."""
@@ -375,6 +401,13 @@ def _parsed(body: bytes | None) -> dict[str, Any]:
 def _message(answer: dict[str, Any]) -> str:
     """The message of an error. Version 3.4 calls it ``error``, too."""
     return line(answer.get("message") or answer.get("error"), 100).removeprefix("etcdserver: ")
+
+
+def _hex(number: object) -> str:
+    """An ID as etcdctl prints it."""
+    if not _is_number(str(number)):
+        raise ValueError("an ID is not a number")
+    return f"{int(str(number)):x}"
 
 
 def _is_number(text: str) -> bool:

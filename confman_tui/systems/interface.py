@@ -129,6 +129,12 @@ class Status:
     """The name under which others name this node as `leader`; None where they use its address."""
     version: str = ""
     """Of the node's program; empty where it does not say."""
+    identity: tuple[str, ...] = field(default=(), compare=False)
+    """The cluster's ID or, without one, its members' IDs: nodes of one cluster share at least one. Empty: unknown."""
+    learner: bool = False
+    """Whether it replicates the log but refuses clients' requests."""
+    proxy: bool = False
+    """Whether it only forwards requests to the members. It then knows no term."""
 
 
 class StatusError(ValueError):

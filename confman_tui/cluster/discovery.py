@@ -1,0 +1,144 @@
+"""Reads the membership through the given endpoints, and refuses endpoints of different clusters. Writes nothing."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from itertools import combinations
+
+from confman_tui.clients.addresses import host_of, is_loopback, normalise, port_of
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.cluster.membership import Member, Membership
+from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.systems.interface import Status
+from confman_tui.systems.members import ListsMembers, MemberList
+
+TIMEOUT_S = 2.0
+"""How long one endpoint may take. One that responds later is checked by its polls."""
+
+
+class MixedClustersError(UsageError):
+    """The endpoints are not distinct members of one cluster."""
+
+
+@dataclass(slots=True)
+class _Report:
+    """What one endpoint said."""
+
+    endpoint: str
+    status: Status | None = None
+    listed: MemberList | None = None
+    error: str = ""
+
+    @property
+    def identity(self) -> set[str]:
+        return {*(self.status.identity if self.status else ()), *(self.listed.identity if self.listed else ())}
+
+    @property
+    def raft_id(self) -> str | None:
+        return self.status.member if self.status else None
+
+    def __str__(self) -> str:
+        if self.listed is None:
+            return self.endpoint
+        cluster = f"cluster {self.listed.cluster_id}" if self.listed.cluster_id else "servers"
+        return f"{self.endpoint} ({cluster}: {', '.join(sorted(member.name for member in self.listed.members))})"
+
+
+async def read_membership(
+    client: ConfmanClient, endpoints: Sequence[str], *, discover: bool = False, timeout_s: float = TIMEOUT_S
+) -> Membership:
+    """The membership according to the best-informed endpoint; the endpoints themselves if none reports it.
+
+    Args:
+        client: with the user's credentials.
+        endpoints: the given ones.
+        discover: add endpoints for the unlisted members.
+        timeout_s: for each endpoint.
+
+    Raises:
+        MixedClustersError: two endpoints belong to different clusters, or are the same member.
+    """
+    if not isinstance(client.system, ListsMembers):
+        return Membership.assumed(endpoints)
+    reports = await asyncio.gather(*(_query(client, url, timeout_s) for url in endpoints))
+    membership = _combine(reports)
+    if not discover:
+        return membership
+    candidates = discoverable(membership) | _on_same_port(membership)
+    for report in await asyncio.gather(*(_query(client, url, timeout_s) for url in candidates)):
+        member = candidates[report.endpoint]
+        # An advertised URL counts even while its member is down, but not if something else responds there.
+        if report.raft_id == member.raft_id or (report.status is None and member.client_urls):
+            reports.append(report)
+    return _combine(reports)
+
+
+def discoverable(membership: Membership) -> dict[str, Member]:
+    """The unlisted members by the first of their advertised URLs that is safe to use."""
+    found = {}
+    for member in membership.unlisted:
+        urls = [url for url in map(normalise, member.client_urls) if url and _is_usable(url, membership.endpoints)]
+        if urls:
+            found[urls[0]] = member
+    return found
+
+
+def _on_same_port(membership: Membership) -> dict[str, Member]:
+    """Consul advertises only a server's Raft address. Its HTTP port is usually the same on all hosts."""
+    first = membership.endpoints[0]
+    urls = {
+        normalise(f"{first.partition(':')[0]}://{member.address.rpartition(':')[0]}:{port_of(first)}"): member
+        for member in membership.unlisted
+        if member.address and not member.client_urls
+    }
+    return {url: member for url, member in urls.items() if url and _is_usable(url, membership.endpoints)}
+
+
+def _is_usable(url: str, endpoints: Sequence[str]) -> bool:
+    downgrade = url.startswith("http:") and any(given.startswith("https:") for given in endpoints)
+    # A remote member's "localhost" or wildcard address would lead to this machine instead.
+    misleading = host_of(url) in ("0.0.0.0", "::") or (is_loopback(url) and not any(map(is_loopback, endpoints)))
+    return not (downgrade or misleading or url in endpoints)
+
+
+async def _query(client: ConfmanClient, endpoint: str, timeout_s: float) -> _Report:
+    report = _Report(endpoint)
+    try:
+        async with asyncio.timeout(timeout_s):
+            report.status = await client.status(endpoint)
+            report.listed = await client.members(endpoint)
+    except TimeoutError:
+        report.error = f"no response from {endpoint} within {timeout_s:g} s"
+    except ClusterError as error:
+        report.error = str(error)
+    return report
+
+
+def _combine(reports: Sequence[_Report]) -> Membership:
+    _refuse_mixed(reports)
+    endpoints = [report.endpoint for report in reports]
+    proxies = tuple(report.endpoint for report in reports if report.status and report.status.proxy)
+    best = max(reports, key=_freshness)
+    assumed = replace(Membership.assumed(endpoints, best.error), proxies=proxies)
+    if best.listed is None:
+        return assumed
+    return assumed.updated(best.listed, {report.endpoint: report.raft_id for report in reports if report.raft_id})
+
+
+def _freshness(report: _Report) -> tuple[int, ...]:
+    status = report.status
+    return (report.listed is not None, status.ready, status.term, status.leads) if status else ()
+
+
+def _refuse_mixed(reports: Sequence[_Report]) -> None:
+    for one, other in combinations(reports, 2):
+        if one.identity and other.identity and one.identity.isdisjoint(other.identity):
+            raise MixedClustersError(f"{one} and {other} belong to different clusters: list members of one cluster")
+        # etcd derives its IDs from the peer URLs, so separate nodes with the default configuration all share them.
+        if one.raft_id is not None and one.raft_id == other.raft_id:
+            raise MixedClustersError(
+                f"{one.endpoint} and {other.endpoint} report the same member ID, so they are one member or different "
+                "clusters with the same configuration: list each member of one cluster once"
+            )

@@ -1,0 +1,99 @@
+"""Who belongs to the cluster, and through which endpoints we reach them. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from confman_tui.clients.addresses import normalise
+from confman_tui.clients.node_names import full_name
+from confman_tui.core.quorum import quorum_of
+from confman_tui.systems.members import Member as Member
+from confman_tui.systems.members import MemberList
+
+
+@dataclass(frozen=True, slots=True)
+class Membership:
+    """The cluster's members at one moment. A member may have no endpoint, and an endpoint may be no member."""
+
+    endpoints: tuple[str, ...]
+    """The only base URLs that may get requests: the given ones in their order, then the discovered ones."""
+    members: tuple[Member, ...]
+    """Those with an endpoint first, in the same order."""
+    cluster_id: str = ""
+    """etcd's cluster ID in hexadecimal; empty on other systems."""
+    reported: bool = False
+    """Whether the cluster reported the members. Otherwise each endpoint is assumed to be a voter."""
+    unreadable: str = ""
+    """Why the member list could not be read, on a system that has one."""
+    removed: tuple[str, ...] = ()
+    """Endpoints whose member was removed for good."""
+    proxies: tuple[str, ...] = ()
+    """Endpoints that forward requests and are not members: Consul client agents."""
+
+    @classmethod
+    def assumed(cls, endpoints: Sequence[str], unreadable: str = "") -> Membership:
+        """The membership in which these endpoints are the voters."""
+        members = tuple(Member(url, full_name(url), url, client_urls=(url,), endpoint=url) for url in endpoints)
+        return cls(tuple(endpoints), members, unreadable=unreadable)
+
+    def updated(self, listed: MemberList, raft_ids: Mapping[str, str], *, rejoin: bool = False) -> Membership:
+        """The membership according to a member list.
+
+        Args:
+            listed: from one node.
+            raft_ids: what each endpoint last called itself. Endpoints that did not name a present member are matched
+                by the advertised URLs.
+            rejoin: see `ListsMembers.members_rejoin`.
+        """
+        unlisted = {member.raft_id: replace(member, endpoint=None) for member in listed.members}
+        matched = {url: unlisted.pop(raft_ids[url]) for url in self.endpoints if raft_ids.get(url) in unlisted}
+        for url in self.endpoints:
+            advertising = [member for member in unlisted.values() if url in map(normalise, member.client_urls)]
+            if url not in matched and len(advertising) == 1:
+                matched[url] = unlisted.pop(advertising[0].raft_id)
+        members = [replace(matched[url], endpoint=url) for url in self.endpoints if url in matched]
+        members += sorted(unlisted.values(), key=lambda member: (member.name, member.id))
+        present = {member.id for member in members}
+        gone = {member.endpoint for member in self.members if self.reported and member.id not in present}
+        removed = () if rejoin else tuple(url for url in self.endpoints if url in {*gone, *self.removed} - {*matched})
+        return Membership(self.endpoints, tuple(members), listed.cluster_id, True, "", removed, self.proxies)
+
+    @property
+    def identity(self) -> tuple[str, ...]:
+        """See `Status.identity`."""
+        return MemberList(self.members, self.cluster_id).identity if self.reported else ()
+
+    @property
+    def voters(self) -> tuple[Member, ...]:
+        """The members that count for the quorum, listed or not."""
+        return tuple(member for member in self.members if member.voter)
+
+    @property
+    def quorum(self) -> int:
+        """How many voters a write or an election needs."""
+        return quorum_of(len(self.voters))
+
+    @property
+    def unlisted(self) -> tuple[Member, ...]:
+        """The members without an endpoint, which can't be observed."""
+        return tuple(member for member in self.members if member.endpoint is None)
+
+    @property
+    def serving(self) -> tuple[str, ...]:
+        """The endpoints that may get load: all but learners and removed members."""
+        learners = {member.endpoint for member in self.members if not member.voter}
+        return tuple(url for url in self.endpoints if url not in learners and url not in self.removed)
+
+    def member(self, label: str | None) -> Member | None:
+        """The member with this endpoint or `Member.label`."""
+        return next((member for member in self.members if member.label == label), None)
+
+    def votes(self, endpoints: Iterable[str]) -> int:
+        """How many voters are among these endpoints or labels."""
+        labels = set(endpoints)
+        return sum(member.label in labels for member in self.voters)
+
+    def spare_votes(self, up: Iterable[str]) -> int:
+        """How many more voters may fail if only these are up; negative without a quorum."""
+        return self.votes(up) - self.quorum

@@ -1,0 +1,67 @@
+"""The optional ability of a system to list its members."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Protocol, runtime_checkable
+
+from confman_tui.systems.interface import Request
+
+MAX_MEMBERS = 64
+"""A longer member list is treated as malformed."""
+
+
+@dataclass(frozen=True, slots=True)
+class Member:
+    """One member of a Raft cluster. All text is printable ASCII."""
+
+    id: str
+    """As the system's own tools print it: hexadecimal on etcd, the node ID on Consul, the URL on Confman."""
+    name: str
+    """The configured name; the ID of an etcd member that has never started."""
+    raft_id: str
+    """How status responses refer to it (`Status.member`, `Status.leader`)."""
+    voter: bool = True
+    client_urls: tuple[str, ...] = ()
+    """What it advertises. Never a target of requests: use `endpoint`."""
+    endpoint: str | None = None
+    """The given or discovered endpoint that is this member; None if it is unlisted."""
+
+    @property
+    def address(self) -> str:
+        """Its advertised ``host:port``, for messages; empty if it has none yet."""
+        if self.client_urls:
+            return self.client_urls[0].split("://")[-1]
+        return self.raft_id if ":" in self.raft_id else ""
+
+    @property
+    def label(self) -> str:
+        """Its endpoint, or ``name@host:port`` if it is unlisted: not a URL, so that nothing can be sent there."""
+        return self.endpoint or (f"{self.name}@{self.address}" if self.address else self.name)
+
+
+@dataclass(frozen=True, slots=True)
+class MemberList:
+    """The members according to one node."""
+
+    members: tuple[Member, ...]
+    cluster_id: str = ""
+    """Empty if the system has none."""
+
+    @property
+    def identity(self) -> tuple[str, ...]:
+        """See `Status.identity`."""
+        return (self.cluster_id,) if self.cluster_id else tuple(member.id for member in self.members)
+
+
+@runtime_checkable
+class ListsMembers(Protocol):
+    """A `System` whose nodes report the cluster's membership."""
+
+    members_request: Request
+    """Served from the node's own state, so that it works without a leader."""
+    members_rejoin: bool
+    """Whether a removed member comes back by itself when its process does."""
+
+    def members(self, body: bytes) -> MemberList:
+        """Parse the body of a 200. Raises ValueError, KeyError or TypeError if it is malformed."""
