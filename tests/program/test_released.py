@@ -62,6 +62,24 @@ def test_kept_runs(tmp_path, said):
     assert said("--results-only", *where)
 
 
+def test_saved_runs_of_0_2_0(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-3", tmp_path / "results")))
+    listed = json.loads(said("runs", "--json", *where))
+    assert "problems" not in listed
+    assert sorted(run["kind"] for run in listed["runs"]) == ["drill", "scenario", "scenario", "series", "watch"]
+    for run in listed["runs"]:
+        said("runs", "show", run["id"], *where)
+        assert "can't be read" not in said("report", run["id"], "--format", "markdown", *where)
+
+
+def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
+    file = tmp_path / "config" / "confman-tui" / "config.toml"
+    file.parent.mkdir(parents=True)
+    shutil.copy(STORED / "config-3.toml", file).chmod(0o600)
+    shown = {line.split()[0]: line.split()[1] for line in said("--print-config").splitlines()}
+    assert (shown["system"], shown["keys.kill"], shown["keys.drill"]) == ("etcd", "m", "7")
+
+
 @pytest.mark.parametrize("version", [1, 2])
 def test_settings_files(tmp_path, version, said):
     file = tmp_path / "config" / "confman-tui" / "config.toml"

@@ -113,6 +113,7 @@ def read_drill(path: Path) -> DrillEnded:
                 {"code": one["exit_code"], "text": one["text"], "word": one.get("word", "")}
                 for one in document["reasons"]
             ],
+            "reads_verdict": document.get("reads_verdict"),
             "thresholds": document.get("thresholds", ()),
             "availability": document.get("availability", ()),
         }
