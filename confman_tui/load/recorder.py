@@ -10,8 +10,11 @@ from typing import Any
 
 from confman_tui.load.causes import RequestFailure
 from confman_tui.load.context import RunContext
-from confman_tui.load.run_model import OWN_CAUSES, Cause
-from confman_tui.load.second import NodeCounts, SecondCounts, add_up
+from confman_tui.load.run_model import LOCUST_ROWS, OWN_CAUSES, Cause
+from confman_tui.load.second import OperationCounts, SecondCounts, add_up
+from confman_tui.settings.workload import READ_KINDS
+
+_KINDS = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.items()}
 
 
 class Recorder:
@@ -52,16 +55,18 @@ class Recorder:
         second = self._second
         sent = second.by_node.get(node)
         if sent is None:
-            sent = second.by_node[node] = NodeCounts()
-        is_write = request_type == "PUT"
+            sent = second.by_node[node] = {}
+        kind = _KINDS[request_type]
+        counts = sent.get(kind)
+        if counts is None:
+            counts = sent[kind] = OperationCounts()
         if exception is None:
             took_us = int(response_time * 1000)
             if late_us is not None:
                 second.uncorrected[took_us] = second.uncorrected.get(took_us, 0) + 1
                 took_us += late_us
-            counts = sent.writes if is_write else sent.reads
-            counts[took_us] = counts.get(took_us, 0) + 1
-            self._reads_ok += not is_write
+            counts.latencies[took_us] = counts.latencies.get(took_us, 0) + 1
+            self._reads_ok += kind in READ_KINDS
             if redirect_us is not None:
                 second.redirected += 1
                 second.redirects[redirect_us] = second.redirects.get(redirect_us, 0) + 1
@@ -69,13 +74,11 @@ class Recorder:
         failure = exception if isinstance(exception, RequestFailure) else RequestFailure(Cause.OTHER, "not judged")
         if redirect_us is not None:
             second.redirected += 1
-        if is_write:
-            sent.writes_failed += 1
-        else:
-            sent.reads_failed += 1
+        counts.failed += 1
+        if kind in READ_KINDS:
             # what never left this machine says nothing of how an election went
             self._reads_failed += failure.cause not in OWN_CAUSES
-        add_up(second.failures, {(is_write, failure.cause, failure.text): 1})
+        add_up(second.failures, {(kind, failure.cause, failure.text): 1})
 
     def mark(self, at: float) -> None:
         """Note how many reads ended since the last mark: an election needs to know it more finely than by seconds."""

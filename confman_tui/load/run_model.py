@@ -5,7 +5,8 @@ Times are seconds since the epoch on the program's steady clock; latencies are w
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from pathlib import Path
@@ -13,7 +14,7 @@ from pathlib import Path
 from confman_tui.clients.tls import MACHINE_CAS, TlsOptions
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads, Target
-from confman_tui.settings.workload import Workload
+from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
 from confman_tui.systems.interface import Access
 
@@ -66,6 +67,8 @@ CAUSE_WORDS: dict[Cause, str] = {
 }
 OWN_CAUSES = frozenset((Cause.OUT_OF_FILES, Cause.THIS_MACHINE))
 """Failures that say nothing of the cluster: the request never left this machine."""
+LOCUST_ROWS = {kind: (kind.upper(), f"/config/[key] {kind.upper()}") for kind in OperationKind}
+"""Type and name of each operation in Locust's events and statistics, the same on every system."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,6 +142,29 @@ class RunPlan:
 
 
 @dataclass(frozen=True, slots=True)
+class OperationSample:
+    """The requests of one kind that ended within one second."""
+
+    ok: int
+    failed: int
+    p50_us: int | None = None
+    p99_us: int | None = None
+    latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
+    """Successful requests by latency in µs. Empty after `SecondSample.compacted`."""
+
+
+def merged_latencies(parts: Iterable[Mapping[int, int]]) -> Mapping[int, int]:
+    """The sum of several counts by latency. A single one is not copied."""
+    filled = [part for part in parts if part]
+    if len(filled) == 1:
+        return filled[0]
+    whole = Counter[int]()
+    for part in filled:
+        whole.update(part)
+    return whole
+
+
+@dataclass(frozen=True, slots=True)
 class SecondSample:
     """The requests that ended within one second of a run, exactly."""
 
@@ -187,20 +213,25 @@ class SecondSample:
     """Reads at a finer scale: (from, to, succeeded, failed) for each interval of some 50 ms in which a read ended."""
     latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
     """Number of successful requests by latency in µs. Not changed any more."""
-    read_latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
-    """The reads among them. Present only between the engine and the run's files (`without_kinds`)."""
-    write_latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
-    """Likewise the writes."""
     worker_wait: Mapping[str, float] = field(default_factory=dict)
     """Share of the time in which each worker was ready to run but had no core, where its system says so (Linux
     does)."""
     error_texts: Mapping[str, int] = field(default_factory=dict)
     """As `RunOutcome.error_texts`, of this second."""
+    operations: Mapping[OperationKind, OperationSample] = field(default_factory=dict)
+    """As `RunOutcome.operations`."""
 
-    def without_kinds(self) -> SecondSample:
-        """A copy without `read_latencies` and `write_latencies`: only the run's files need them, and samples stay in
+    def of(self, kinds: Collection[OperationKind]) -> OperationSample:
+        """The requests of these kinds together, without percentiles."""
+        parts = [part for kind, part in self.operations.items() if kind in kinds]
+        every = len(parts) == len(self.operations)
+        latencies = self.latencies if every else merged_latencies(part.latencies for part in parts)
+        return OperationSample(sum(part.ok for part in parts), sum(part.failed for part in parts), latencies=latencies)
+
+    def compacted(self) -> SecondSample:
+        """A copy without each operation's latencies: only files and thresholds need them, and samples stay in
         memory."""
-        return replace(self, read_latencies={}, write_latencies={})
+        return replace(self, operations={kind: replace(part, latencies={}) for kind, part in self.operations.items()})
 
     @property
     def ok(self) -> int:
@@ -298,6 +329,26 @@ class NodeOutcome:
 
 
 @dataclass(frozen=True, slots=True)
+class OperationOutcome:
+    """A run's requests of one kind. Latencies are of the successful ones, and None without any."""
+
+    ok: int
+    failures: int
+    p50_us: int | None
+    p95_us: int | None
+    p99_us: int | None
+    p999_us: int | None
+    max_us: int | None
+    histogram: str
+    """As `RunOutcome.histogram`."""
+
+    @property
+    def requests(self) -> int:
+        """Successful and failed requests."""
+        return self.ok + self.failures
+
+
+@dataclass(frozen=True, slots=True)
 class RunOutcome:
     """Totals of one run, from our own recorder. Latencies run from the intended start of each request; in a closed
     loop that is its actual start."""
@@ -351,6 +402,8 @@ class RunOutcome:
     """Why the figures are not those that were asked for (a worker died), one sentence; empty when they are."""
     by_node: tuple[NodeOutcome, ...] = ()
     """Per node that received requests, by address; together they make up the run."""
+    operations: Mapping[OperationKind, OperationOutcome] = field(default_factory=dict)
+    """Per operation that was sent; the read and write totals are sums of these. Empty in runs saved by 0.2.0."""
 
     @property
     def rps(self) -> float:

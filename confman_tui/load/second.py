@@ -6,7 +6,6 @@ small enough for the master to hold; decoding a value outside of them raises a V
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Hashable, Iterable, Mapping
 from typing import Annotated, TypeVar
 
@@ -14,6 +13,7 @@ from msgspec import Meta, Struct
 
 from confman_tui.load.run_model import Cause
 from confman_tui.settings.values import MAX_RATE, MAX_USERS
+from confman_tui.settings.workload import OperationKind
 
 MOST_REQUESTS = 1_000_000
 """Most requests in one second of a worker; a process makes 10,000."""
@@ -35,8 +35,8 @@ Latencies = Annotated[
 """How many requests took each number of µs."""
 Shares = Annotated[dict[Text, Annotated[float, Meta(ge=0, le=1e6)]], Meta(max_length=1)]
 """Of a worker, under its own name."""
-Failure = tuple[bool, Cause, Text]
-"""Whether it was a write, why it failed, and the normalised text."""
+Failure = tuple[OperationKind, Cause, Text]
+"""The operation, why it failed, and the normalised text."""
 
 _Key = TypeVar("_Key", bound=Hashable)
 
@@ -48,19 +48,17 @@ def add_up(into: dict[_Key, int], counts: Mapping[_Key, int]) -> None:
         into[key] = held(key, 0) + count
 
 
-class NodeCounts(Struct, array_like=True):
-    """The requests of a second that were sent to one node."""
+class OperationCounts(Struct, array_like=True):
+    """One second's requests of one kind."""
 
-    reads: Latencies = {}
-    """Of those that succeeded, from the intended start of each (see `RunOutcome`); likewise the writes."""
-    writes: Latencies = {}
-    reads_failed: Number = 0
-    writes_failed: Number = 0
+    latencies: Latencies = {}
+    """Of the successful ones, from the intended start of each (see `RunOutcome`)."""
+    failed: Number = 0
 
     @property
     def requests(self) -> int:
         """How many ended, in whatever way."""
-        return sum(self.reads.values()) + sum(self.writes.values()) + self.reads_failed + self.writes_failed
+        return sum(self.latencies.values()) + self.failed
 
 
 class SecondCounts(Struct, forbid_unknown_fields=True):
@@ -69,7 +67,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     start: Moment
     end: Moment
     users: Users = 0
-    by_node: Annotated[dict[Text, NodeCounts], Meta(max_length=MOST_NODES)] = {}
+    by_node: Annotated[dict[Text, dict[OperationKind, OperationCounts]], Meta(max_length=MOST_NODES)] = {}
     """What each node (base URL) was sent."""
     uncorrected: Latencies = {}
     """Open loop: reads and writes from the actual start; empty in a closed loop."""
@@ -101,12 +99,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         parts = tuple(parts)
         whole = cls(min(part.start for part in parts), max(part.end for part in parts))
         for part in parts:
-            for node, counts in part.by_node.items():
-                held = whole.by_node.setdefault(node, NodeCounts())
-                add_up(held.reads, counts.reads)
-                add_up(held.writes, counts.writes)
-                held.reads_failed += counts.reads_failed
-                held.writes_failed += counts.writes_failed
+            for node, sent in part.by_node.items():
+                _add_operations(whole.by_node.setdefault(node, {}), sent)
             add_up(whole.uncorrected, part.uncorrected)
             add_up(whole.redirects, part.redirects)
             add_up(whole.failures, part.failures)
@@ -119,20 +113,17 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             whole.worker_wait.update(part.worker_wait)
         return whole
 
-    @property
-    def reads(self) -> Counter[int]:
-        """The latencies of all nodes' reads."""
-        return _summed(node.reads for node in self.by_node.values())
-
-    @property
-    def writes(self) -> Counter[int]:
-        """Likewise of the writes."""
-        return _summed(node.writes for node in self.by_node.values())
+    def by_operation(self) -> dict[OperationKind, OperationCounts]:
+        """The requests to all nodes, by kind."""
+        whole: dict[OperationKind, OperationCounts] = {}
+        for sent in self.by_node.values():
+            _add_operations(whole, sent)
+        return whole
 
     @property
     def requests(self) -> int:
         """How many ended, in whatever way."""
-        return sum(node.requests for node in self.by_node.values())
+        return sum(counts.requests for sent in self.by_node.values() for counts in sent.values())
 
     def begin_at(self, start: float) -> None:
         """Move the start; the marks within it keep their absolute times."""
@@ -148,11 +139,13 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         )
 
 
-def _summed(parts: Iterable[Mapping[int, int]]) -> Counter[int]:
-    whole = Counter[int]()
-    for part in parts:
-        whole.update(part)
-    return whole
+def _add_operations(into: dict[OperationKind, OperationCounts], more: Mapping[OperationKind, OperationCounts]) -> None:
+    for kind, counts in more.items():
+        if (held := into.get(kind)) is None:
+            into[kind] = OperationCounts(dict(counts.latencies), counts.failed)
+        else:
+            add_up(held.latencies, counts.latencies)
+            held.failed += counts.failed
 
 
 def _moved(marks: list[int], seconds: float) -> list[int]:

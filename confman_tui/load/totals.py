@@ -3,14 +3,25 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict, deque
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import asdict
 
 from confman_tui.cluster.watch_mode import late_write_s
 from confman_tui.core.percentiles import nearest_ranks
 from confman_tui.load.histogram import LatencyCounts, encode, percentiles_us
-from confman_tui.load.run_model import Cause, NodeOutcome, Opening, RunOutcome, SecondSample, Uncorrected
-from confman_tui.load.second import Failure, SecondCounts, add_up
+from confman_tui.load.run_model import (
+    Cause,
+    NodeOutcome,
+    Opening,
+    OperationOutcome,
+    OperationSample,
+    RunOutcome,
+    SecondSample,
+    Uncorrected,
+    merged_latencies,
+)
+from confman_tui.load.second import Failure, OperationCounts, SecondCounts, add_up
+from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 OPENING_S = 2.0
 """Without a warm-up, these first seconds of a run are shown apart …"""
@@ -25,9 +36,9 @@ class _Sums:
     """What adds up over seconds. Latencies are kept by node; the run's are made of them when they are asked for."""
 
     def __init__(self) -> None:
-        self.latencies = defaultdict[tuple[str, bool], LatencyCounts](LatencyCounts)
-        """By node and whether they are those of writes."""
-        self.failed = Counter[tuple[str, bool]]()
+        self.latencies = defaultdict[tuple[str, OperationKind], LatencyCounts](LatencyCounts)
+        """By node and operation."""
+        self.failed = Counter[tuple[str, OperationKind]]()
         """How many failed, likewise."""
         self.uncorrected = LatencyCounts()
         self.redirects = LatencyCounts()
@@ -37,10 +48,10 @@ class _Sums:
 
     def add(self, second: SecondCounts) -> None:
         """Add one second."""
-        for node, counts in second.by_node.items():
-            self.latencies[node, False].add(counts.reads)
-            self.latencies[node, True].add(counts.writes)
-            self.failed.update({(node, False): counts.reads_failed, (node, True): counts.writes_failed})
+        for node, sent in second.by_node.items():
+            for kind, counts in sent.items():
+                self.latencies[node, kind].add(counts.latencies)
+                self.failed[node, kind] += counts.failed
         self.uncorrected.add(second.uncorrected)
         self.redirects.add(second.redirects)
         self.redirected += second.redirected
@@ -61,9 +72,22 @@ class _Sums:
         whole.schedule_lag_s = max(self.schedule_lag_s, other.schedule_lag_s)
         return whole
 
-    def of(self, *kinds: bool) -> LatencyCounts:
-        """The latencies of reads (False), of writes (True) or of both."""
-        return LatencyCounts.merged(*(counts for (_, writes), counts in self.latencies.items() if writes in kinds))
+    def of(self, kinds: Collection[OperationKind] = tuple(OperationKind), node: str | None = None) -> LatencyCounts:
+        """The latencies of these operations, on one node or on all."""
+        return LatencyCounts.merged(
+            *(counts for (sent_to, kind), counts in self.latencies.items() if kind in kinds and node in (None, sent_to))
+        )
+
+    def by_operation(self) -> dict[OperationKind, OperationOutcome]:
+        """The results of each operation that was sent."""
+        sent = {kind for _, kind in self.latencies}
+        return {kind: self._of_operation(kind) for kind in OperationKind if kind in sent}
+
+    def _of_operation(self, kind: OperationKind) -> OperationOutcome:
+        counts = self.of((kind,))
+        failed = sum(count for (_, sent), count in self.failed.items() if sent is kind)
+        p50, p95, p99, p999 = percentiles_us(counts, (50.0, 95.0, 99.0, 99.9)).values()
+        return OperationOutcome(counts.total, failed, p50, p95, p99, p999, counts.greatest, encode(counts.histogram()))
 
     @property
     def requests(self) -> int:
@@ -74,10 +98,11 @@ class _Sums:
         return tuple(self._of_node(node) for node in sorted({node for node, _ in self.latencies}))
 
     def _of_node(self, node: str) -> NodeOutcome:
-        reads, writes = self.latencies[node, False], self.latencies[node, True]
-        failed = self.failed[node, False], self.failed[node, True]
+        reads, writes = self.of(READ_KINDS, node), self.of(WRITE_KINDS, node)
+        reads_failed = sum(self.failed[node, kind] for kind in READ_KINDS)
+        writes_failed = sum(self.failed[node, kind] for kind in WRITE_KINDS)
         percents = percentiles_us(LatencyCounts.merged(reads, writes), (50.0, 99.0))
-        return NodeOutcome(node, reads.total, writes.total, *failed, *percents.values())
+        return NodeOutcome(node, reads.total, writes.total, reads_failed, writes_failed, *percents.values())
 
 
 class RunTotals:
@@ -119,9 +144,13 @@ class RunTotals:
             self._opened_until = second.end
         self._open_loop = self._open_loop or second.rate > 0 or bool(second.uncorrected)
         self._not_started = second.not_started
-        reads, writes = second.reads, second.writes
-        latencies = reads + writes if reads and writes else reads or writes
+        sent = second.by_operation()
+        latencies = merged_latencies(counts.latencies for counts in sent.values())
         p50, p95, p99, greatest = nearest_ranks(latencies, (50, 95, 99, 100)) if latencies else [None] * 4
+        known = (p50, p99) if len(sent) == 1 else None
+        operations = {kind: _operation_sample(counts, known) for kind, counts in sent.items()}
+        reads = [part for kind, part in operations.items() if kind in READ_KINDS]
+        writes = [part for kind, part in operations.items() if kind in WRITE_KINDS]
         actual = nearest_ranks(second.uncorrected, (50, 99, 100)) if second.uncorrected else [None] * 3
         if p99 is not None:
             self._lately.append(p99)
@@ -131,8 +160,8 @@ class RunTotals:
             start=second.start,
             end=second.end,
             users=second.users,
-            reads_ok=reads.total(),
-            writes_ok=writes.total(),
+            reads_ok=sum(part.ok for part in reads),
+            writes_ok=sum(part.ok for part in writes),
             failed=causes,
             p50_us=p50,
             p95_us=p95,
@@ -140,11 +169,11 @@ class RunTotals:
             max_us=greatest,
             in_flight=second.in_flight,
             oldest_in_flight_s=second.oldest_in_flight_s,
-            per_node={node: counts.requests for node, counts in second.by_node.items()},
+            per_node={node: sum(part.requests for part in parts.values()) for node, parts in second.by_node.items()},
             engine_cpu=second.engine_cpu,
             hub_lag_s=second.hub_lag_s,
-            reads_failed=sum(counts.reads_failed for counts in second.by_node.values()),
-            writes_failed=sum(counts.writes_failed for counts in second.by_node.values()),
+            reads_failed=sum(part.failed for part in reads),
+            writes_failed=sum(part.failed for part in writes),
             warmup=opening and self._warmup_s > 0,
             uncorrected_p50_us=actual[0],
             uncorrected_p99_us=actual[1],
@@ -155,8 +184,7 @@ class RunTotals:
             worker_cpu=second.worker_cpu,
             reads_within=second.reads_within(),
             latencies=latencies,
-            read_latencies=reads,
-            write_latencies=writes,
+            operations=operations,
             worker_wait=second.worker_wait,
             error_texts=texts,
         )
@@ -166,7 +194,7 @@ class RunTotals:
         left_out = self._warmup_s > 0
         sums = self._rest if left_out else self._opening.merged(self._rest)
         started = self._opened_until if left_out else self._started
-        reads, writes, whole = sums.of(False), sums.of(True), sums.of(False, True)
+        reads, writes, whole = sums.of(READ_KINDS), sums.of(WRITE_KINDS), sums.of()
         by_node = sums.by_node()
         causes, texts = _failures_of(sums.failures)
         return RunOutcome(
@@ -194,13 +222,14 @@ class RunTotals:
             not_started=self._not_started,
             schedule_lag_s=sums.schedule_lag_s,
             by_node=by_node,
+            operations=sums.by_operation(),
         )
 
     def _opening_outcome(self, ended: float, *, left_out: bool) -> Opening | None:
         seconds, rest_s = self._opened_until - self._started, ended - self._opened_until
         if seconds <= 0 or rest_s <= 0 or (not left_out and seconds > OPENING_SHARE * (seconds + rest_s)):
             return None
-        first, rest = self._opening.of(False, True), self._rest.of(False, True)
+        first, rest = self._opening.of(), self._rest.of()
         first_percents, rest_percents = (percentiles_us(counts, (50.0, 99.0)) for counts in (first, rest))
         return Opening(
             seconds=seconds,
@@ -214,6 +243,13 @@ class RunTotals:
             rest_p50_us=rest_percents[50.0],
             rest_p99_us=rest_percents[99.0],
         )
+
+
+def _operation_sample(counts: OperationCounts, known: tuple[int | None, int | None] | None) -> OperationSample:
+    """``known``: its p50 and p99 where the caller has them, which saves sorting on the load's thread."""
+    latencies = counts.latencies
+    p50, p99 = known or (nearest_ranks(latencies, (50, 99)) if latencies else (None, None))
+    return OperationSample(sum(latencies.values()), counts.failed, p50, p99, latencies)
 
 
 def _failures_of(failures: Mapping[Failure, int]) -> tuple[dict[Cause, int], dict[str, int]]:

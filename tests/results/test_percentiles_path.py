@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.load.second import NodeCounts, SecondCounts
+from confman_tui.load.second import OperationCounts, SecondCounts
 from confman_tui.load.totals import RunTotals
 from confman_tui.load.workers import messages
 from confman_tui.load.workers.merge import SecondsMerger
@@ -21,6 +21,7 @@ from confman_tui.results.formatting import milliseconds
 from confman_tui.results.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.tables.results_table import results_table
+from confman_tui.settings.workload import OperationKind
 from tests.support import result_samples
 
 pytestmark = pytest.mark.heavy
@@ -56,7 +57,10 @@ def a_run(values):
         mine = values[(number - 1) * length : number * length]
         for index, worker in enumerate(WORKERS):
             part = mine[index :: len(WORKERS)]
-            nodes = {f"http://{name}:1": NodeCounts(dict(Counter(part[at::2]))) for at, name in enumerate("xy")}
+            nodes = {
+                f"http://{name}:1": {OperationKind.GET: OperationCounts(dict(Counter(part[at::2])))}
+                for at, name in enumerate("xy")
+            }
             second = SecondCounts(number - 1.0, float(number), by_node=nodes)
             sent = messages.encode(messages.SecondCounted(1, number, number == 3, second))
             received = messages.from_worker(sent)

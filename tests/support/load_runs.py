@@ -11,9 +11,9 @@ from typing import Any
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
-from confman_tui.load.second import NodeCounts, SecondCounts
+from confman_tui.load.second import OperationCounts, SecondCounts
 from confman_tui.settings.scenarios import Reads, Target
-from confman_tui.settings.workload import Workload
+from confman_tui.settings.workload import OperationKind, Workload
 from tests.support.keys import ADMIN
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -64,7 +64,11 @@ def second_of(
     **fields: Any,
 ) -> SecondCounts:
     """A second in which one node answered reads and writes after these numbers of µs; failures are of no node."""
-    return SecondCounts(start, end, by_node={node: NodeCounts(dict(Counter(reads)), dict(Counter(writes)))}, **fields)
+    sent = {
+        OperationKind.GET: OperationCounts(dict(Counter(reads))),
+        OperationKind.PUT: OperationCounts(dict(Counter(writes))),
+    }
+    return SecondCounts(start, end, by_node={node: sent}, **fields)
 
 
 class Book:

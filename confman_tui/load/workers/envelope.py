@@ -7,12 +7,14 @@ checked.
 
 from __future__ import annotations
 
+import re
 from typing import Annotated, Any, Literal, NotRequired, TypedDict
 
 import msgspec
 from locust.rpc import Message
 from msgspec import Meta
 
+from confman_tui.load.run_model import LOCUST_ROWS
 from confman_tui.load.second import Text
 from confman_tui.load.workers import messages
 from confman_tui.load.workers.messages import Kind
@@ -35,6 +37,9 @@ _Sum = Annotated[float, Meta(ge=0, le=1e14)]
 _Moment = Annotated[float, Meta(ge=0, le=1e11)]
 _Latencies = Annotated[dict[Annotated[int, Meta(ge=0, le=10**8)], _Counted], Meta(max_length=4_000)]
 _PerSecond = Annotated[dict[Annotated[int, Meta(ge=0, le=10**11)], _Counted], Meta(max_length=4_000)]
+_TYPES, _NAMES = ("|".join(map(re.escape, column)) for column in zip(*LOCUST_ROWS.values(), strict=True))
+_RowType = Annotated[str, Meta(pattern=rf"\A({_TYPES}|)\Z")]
+_RowName = Annotated[str, Meta(pattern=rf"\A({_NAMES}|Aggregated)\Z")]
 
 
 class NoMessage(Exception):
@@ -59,8 +64,8 @@ class _Heartbeat(TypedDict):
 class StatsEntry(TypedDict):
     """One row of Locust's statistics, as its workers report it (`locust.stats.StatsEntryDict`)."""
 
-    name: Literal["/config/[key] GET", "/config/[key] PUT", "Aggregated"]
-    method: Literal["GET", "PUT", ""]
+    name: _RowName
+    method: _RowType
     last_request_timestamp: _Moment | None
     start_time: _Moment
     num_requests: _Counted
@@ -76,8 +81,8 @@ class StatsEntry(TypedDict):
 
 
 class _StatsError(TypedDict):
-    name: Literal["/config/[key] GET", "/config/[key] PUT"]
-    method: Literal["GET", "PUT"]
+    name: _RowName
+    method: _RowType
     error: Text
     occurrences: _Counted
     first_seen: NotRequired[_Moment | None]
@@ -87,9 +92,9 @@ class _StatsError(TypedDict):
 class Stats(TypedDict):
     """Locust's statistics since the last report."""
 
-    stats: Annotated[list[StatsEntry], Meta(max_length=2)]
+    stats: Annotated[list[StatsEntry], Meta(max_length=len(LOCUST_ROWS))]
     stats_total: StatsEntry
-    errors: Annotated[dict[Annotated[str, Meta(max_length=64)], _StatsError], Meta(max_length=256)]
+    errors: Annotated[dict[Annotated[str, Meta(max_length=64)], _StatsError], Meta(max_length=128 * len(LOCUST_ROWS))]
     user_classes_count: _UsersOfClass
     user_count: _Users
 

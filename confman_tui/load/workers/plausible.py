@@ -8,6 +8,7 @@ not the run's, or about another worker's writes would spoil the other workers' f
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Collection
 from math import inf
 
@@ -19,6 +20,7 @@ from confman_tui.load.workers.envelope import Stats
 from confman_tui.load.workers.messages import SecondCounted, WritesReported, plain
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.values import MAX_ENTRIES, MAX_PAYLOAD, MAX_RATE, MAX_USERS
+from confman_tui.settings.workload import OperationKind
 
 CLOCKS_S = 5.0
 """Greatest error of a worker's clock after its correction, in seconds."""
@@ -119,11 +121,11 @@ def _check_sums(counts: SecondCounts) -> None:
     requests, failed = counts.requests, sum(counts.failures.values())
     if requests > MOST_REQUESTS:
         raise Implausible("more requests than a process can send")
-    nodes = counts.by_node.values()
-    by_kind = [sum(node.reads_failed for node in nodes), sum(node.writes_failed for node in nodes)]
-    sums = [0, 0]
-    for (is_write, _cause, _text), count in counts.failures.items():
-        sums[is_write] += count
+    by_kind, sums = Counter[OperationKind](), Counter[OperationKind]()
+    for sent in counts.by_node.values():
+        by_kind.update({kind: part.failed for kind, part in sent.items()})
+    for (kind, _cause, _text), count in counts.failures.items():
+        sums[kind] += count
     ok = requests - failed
     if sums != by_kind or sum(counts.uncorrected.values()) not in (0, ok):
         raise Implausible("requests that do not add up")

@@ -10,10 +10,11 @@ from confman_tui.results.files.csv_tables import Row, read_table
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import ScenarioResult
+from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
 
 SUFFIX = "_stats.csv"
 _NEEDED = ("Type", "Name", "Request Count", "Failure Count", "Requests/s", "Max Response Time")
-_KINDS = (("GET", "HEAD", "OPTIONS"), ("PUT", "POST", "PATCH", "DELETE"))
+_KINDS = (("HEAD", "OPTIONS", *map(str.upper, READ_KINDS)), ("POST", "PATCH", *map(str.upper, WRITE_KINDS)))
 """The methods of reads and of writes."""
 _TOTAL = "aggregated"
 _LARGEST = 4 * 1024 * 1024

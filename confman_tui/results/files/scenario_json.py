@@ -70,6 +70,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "writes_ok": outcome.writes_ok,
         "read_rps": _per_second(outcome.reads_ok, result),
         "write_rps": _per_second(outcome.writes_ok, result),
+        "operations": _operations(result),
         "p90_us": outcome.p90_us,
         "p9999_us": outcome.p9999_us,
         "per_node": dict(outcome.per_node),
@@ -136,6 +137,18 @@ def _rate_and_latencies(outcome: RunOutcome) -> dict[str, Any]:
 def _per_second(count: int, result: ScenarioResult) -> float | None:
     seconds = result.outcome.ended - result.outcome.started
     return rounded(count / seconds, 3) if seconds > 0 else 0.0
+
+
+def _operations(result: ScenarioResult) -> dict[str, dict[str, Any]]:
+    """The results of each operation that was sent, with the same field names as the scenario's."""
+    return {
+        str(kind): {
+            "requests": part.requests,
+            "rps": _per_second(part.ok, result),
+            **{name: value for name, value in to_json(part).items() if name not in ("ok", "histogram")},
+        }
+        for kind, part in result.outcome.operations.items()
+    }
 
 
 def _by_node(result: ScenarioResult) -> list[dict[str, Any]]:
@@ -305,6 +318,10 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "histogram": histograms.get("all", ""),
         "read_histogram": histograms.get("reads", ""),
         "write_histogram": histograms.get("writes", ""),
+        "operations": {
+            kind: {**part, "ok": part["requests"] - part["failures"], "histogram": histograms.get(kind, "")}
+            for kind, part in document.get("operations", {}).items()
+        },
         "by_node": [_node_fields(node) for node in document.get("by_node", ())],
         "uncorrected": uncorrected,
         "not_started": document.get("not_started") or 0,

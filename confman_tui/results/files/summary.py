@@ -57,6 +57,7 @@ def _summary_document(result: ScenarioResult, settings: Settings, cluster: Mappi
     """
     outcome = result.outcome
     histograms = {"all": outcome.histogram, "reads": outcome.read_histogram, "writes": outcome.write_histogram}
+    histograms |= {str(kind): part.histogram for kind, part in outcome.operations.items()}
     if outcome.uncorrected is not None:
         histograms["uncorrected"] = outcome.uncorrected.histogram
     document = {**scenario_document(result), "histograms": histograms, **circumstances(settings, cluster)}

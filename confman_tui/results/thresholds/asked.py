@@ -6,13 +6,14 @@ from collections.abc import Iterable, Sequence
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse
-from confman_tui.results.thresholds.metrics import Family, Of
+from confman_tui.results.thresholds.metrics import Family, Of, kinds_of
 from confman_tui.settings import Rank, Resolved, Settings
 from confman_tui.settings.scenarios import DRILL_NAME, SWEPT, by_name, names, ran_as
 from confman_tui.settings.setting import BENCH, DRILL, SWEEP, WATCH
+from confman_tui.settings.workload import Workload
 
 _SETTING = "threshold"
-_WHAT_IT_DOES = {0.0: "only reads", 1.0: "only writes"}
+_WHAT_IT_DOES: dict[str, str] = {Of.WRITES: "only reads", Of.READS: "only writes"}
 
 
 def asked_of(settings: Settings) -> tuple[Threshold, ...]:
@@ -46,8 +47,9 @@ def check(resolved: Resolved) -> None:
         if scenario is None:
             continue
         named = [name for name in every_run() if _is_called(scenario, name)]
-        if not any(_has_figures(threshold, _write_share(name)) for name in named):
-            does = _WHAT_IT_DOES[_write_share(named[0])]
+        if not any(_has_figures(threshold, _workload(name)) for name in named):
+            of = threshold.of.of
+            does = _WHAT_IT_DOES.get(of, f"sends no {of} request")
             raise UsageError(
                 f"{source}: '{threshold}' can never be checked: {scenario} {does}, so {threshold.metric} has no results"
             )
@@ -79,7 +81,7 @@ def chosen_of(settings: Settings) -> tuple[str, ...]:
 
 
 def for_run(
-    asked: Iterable[Threshold], scenario: str, users: int, write_share: float, chosen: Sequence[str]
+    asked: Iterable[Threshold], scenario: str, users: int, workload: Workload, chosen: Sequence[str]
 ) -> tuple[Threshold, ...]:
     """The thresholds that apply to one run.
 
@@ -90,7 +92,7 @@ def for_run(
         asked: all thresholds.
         scenario: the scenario's name in the catalogue, or the drill's.
         users: its number of users.
-        write_share: of its requests.
+        workload: what it sends.
         chosen: see `chosen_of`.
     """
     own = {scenario, scenario if scenario == DRILL_NAME else ran_as(scenario, users)}
@@ -100,8 +102,8 @@ def for_run(
         if (
             threshold.scenario in own
             if threshold.scenario is not None
-            else _has_figures(threshold, write_share)
-            or not any(_has_figures(threshold, _write_share(name)) for name in chosen)
+            else _has_figures(threshold, workload)
+            or not any(_has_figures(threshold, _workload(name)) for name in chosen)
         )
     )
 
@@ -119,10 +121,9 @@ def _is_called(wanted: str, scenario: str) -> bool:
     return wanted == scenario or (users.isdecimal() and ran_as(scenario, int(users)) == wanted)
 
 
-def _write_share(scenario: str) -> float:
-    return 1.0 if scenario == DRILL_NAME else by_name(scenario).write_share
+def _workload(scenario: str) -> Workload:
+    return Workload.put_get(1.0) if scenario == DRILL_NAME else by_name(scenario).workload
 
 
-def _has_figures(threshold: Threshold, write_share: float) -> bool:
-    of = threshold.of.of
-    return of is Of.ALL or (write_share > 0 if of is Of.WRITES else write_share < 1)
+def _has_figures(threshold: Threshold, workload: Workload) -> bool:
+    return not kinds_of(threshold.of.of).isdisjoint(workload.mix)

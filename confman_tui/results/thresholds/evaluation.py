@@ -20,9 +20,10 @@ from confman_tui.results.election_causes import cause_counts
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse
 from confman_tui.results.thresholds.metrics import CAUSES, COUNTED_ANYWAY, Family, Of
+from confman_tui.settings.workload import OperationKind
 
 _WORSE = {ThresholdState.HELD: 0, ThresholdState.OPEN: 1, ThresholdState.UNKNOWN: 2, ThresholdState.BROKEN: 3}
-_REQUESTS = {Of.READS: "read", Of.WRITES: "write", Of.ALL: "request"}
+_REQUESTS: dict[str, str] = {Of.READS: "read", Of.WRITES: "write", Of.ALL: "request"}
 
 
 def stands(
@@ -56,14 +57,16 @@ class Requests(Protocol):
 class _OfResult:
     """The requests of one kind in a result."""
 
-    def __init__(self, result: ScenarioResult, of: Of) -> None:
+    def __init__(self, result: ScenarioResult, of: Of | OperationKind) -> None:
         outcome = result.outcome
         every_ok = outcome.requests - outcome.failures
-        self.ok, self.failed, histogram = {
+        totals: dict[str, tuple[int, int, str]] = {
             Of.ALL: (every_ok, outcome.failures, outcome.histogram),
             Of.READS: (outcome.reads_ok, outcome.reads_failed, outcome.read_histogram),
             Of.WRITES: (outcome.writes_ok, outcome.writes_failed, outcome.write_histogram),
-        }[of]
+            **{kind: (part.ok, part.failures, part.histogram) for kind, part in outcome.operations.items()},
+        }
+        self.ok, self.failed, histogram = totals.get(of, (0, 0, ""))
         self.seconds = outcome.ended - outcome.started
         self._greatest = float(outcome.max_us or 0) or math.inf
         self._known: dict[float, int | None] = {}
@@ -112,7 +115,7 @@ def _why_unknown(threshold: Threshold, requests: Requests) -> str:
     if threshold.of.family is Family.ELECTIONS:
         judged_causes = threshold.aggregation in CAUSES
         return "the causes of its elections were not checked" if judged_causes else "no election showed this step"
-    what = _REQUESTS[threshold.of.of]
+    what = _REQUESTS.get(threshold.of.of, f"{threshold.of.of} request")
     if threshold.aggregation in ("rate", "rps"):
         return f"there was no {what}"
     return f"the result holds no histogram of its {what}s" if requests.ok else f"no {what} succeeded"

@@ -16,6 +16,7 @@ from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import CAUSES, Family, Of
 from confman_tui.results.thresholds.stretch import Stretch
 from confman_tui.results.thresholds.words import value_words
+from confman_tui.settings.workload import OperationKind
 
 SETTLES_S = 2.0
 """Averages, percentiles and rates over the whole run are not judged before this many seconds, while connections are
@@ -81,7 +82,7 @@ class LiveThresholds:
         self._seconds = 0.0
         """Seconds of the run so far, without the warm-up."""
         self._late_s = 0.0
-        wanted: dict[tuple[Of, int | None], list[Threshold]] = {}
+        wanted: dict[tuple[Of | OperationKind, int | None], list[Threshold]] = {}
         for one in thresholds:
             if one.of.windows:
                 wanted.setdefault((one.of.of, one.window_s), []).append(one)

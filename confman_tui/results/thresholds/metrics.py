@@ -8,6 +8,7 @@ from enum import Enum, StrEnum
 
 from confman_tui.cluster.elections import ElectionCause
 from confman_tui.results.model import Unit
+from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 PERCENTILE = "p"
 """The aggregation that has an argument: ``p(99)``."""
@@ -22,6 +23,13 @@ class Of(StrEnum):
     READS = "reads"
     WRITES = "writes"
     ALL = "all"
+
+
+def kinds_of(of: Of | OperationKind) -> frozenset[OperationKind]:
+    """The operations that a metric covers."""
+    if isinstance(of, OperationKind):
+        return frozenset((of,))
+    return {Of.READS: READ_KINDS, Of.WRITES: WRITE_KINDS, Of.ALL: frozenset(OperationKind)}[of]
 
 
 class Family(Enum):
@@ -46,7 +54,7 @@ class Metric:
     words: str
     """Its description."""
     family: Family
-    of: Of
+    of: Of | OperationKind
     units: Mapping[str, Unit]
     """Units by aggregation."""
     field: str = ""
@@ -67,12 +75,12 @@ def _trend(unit: Unit, **more: Unit) -> dict[str, Unit]:
     return {**dict.fromkeys(_TREND, unit), **more}
 
 
-def _latency(name: str, of: Of, words: str) -> Metric:
+def _latency(name: str, of: Of | OperationKind, words: str) -> Metric:
     units = _trend(Unit.MICROSECONDS, rps=Unit.PER_SECOND, count=Unit.COUNT)
     return Metric(name, f"{words}: latency, successes per second (rps) and their number", Family.LATENCY, of, units)
 
 
-def _failures(name: str, of: Of, words: str) -> Metric:
+def _failures(name: str, of: Of | OperationKind, words: str) -> Metric:
     return Metric(name, words, Family.FAILURES, of, {"rate": Unit.SHARE, "count": Unit.COUNT})
 
 
@@ -127,6 +135,8 @@ METRICS: tuple[Metric, ...] = (
         "not_started", "requests of an open loop that were never sent", Family.SCHEDULE, Of.ALL, {"count": Unit.COUNT}
     ),
     Metric("late", "how late an open loop's requests began", Family.SCHEDULE, Of.ALL, {"max": Unit.SECONDS}),
+    *(_latency(kind.value, kind, f"successful {kind} requests") for kind in OperationKind),
+    *(_failures(f"{kind}.failures", kind, f"failed {kind} requests") for kind in OperationKind),
 )
 BY_NAME: dict[str, Metric] = {metric.name: metric for metric in METRICS}
 COUNTED_ANYWAY = frozenset({"unknown", "acknowledged"})

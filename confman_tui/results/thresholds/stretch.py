@@ -12,7 +12,8 @@ from confman_tui.core.percentiles import nearest_rank
 from confman_tui.load.histogram import LatencyCounts
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.metrics import Of
+from confman_tui.results.thresholds.metrics import Of, kinds_of
+from confman_tui.settings.workload import OperationKind
 
 SLACK_S = 0.5
 """Least length of a second within a window, since samples end some milliseconds late and a run's last one is cut off.
@@ -25,7 +26,7 @@ class Stretch:
     """The requests of one kind in the whole run, from the first second after the warm-up, or in its last full seconds.
     Its percentiles are found once a second, however many thresholds are about them."""
 
-    def __init__(self, of: Of, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
+    def __init__(self, of: Of | OperationKind, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
         """
         Args:
             of: the kind.
@@ -37,7 +38,7 @@ class Stretch:
         self.seconds = 0.0
         self.filled = window_s is None
         """Whether there have been enough seconds."""
-        self._of = of
+        self._kinds = kinds_of(of)
         self._window_s = window_s
         self._percents = sorted({one.rank for one in thresholds if one.rank is not None})
         self._averaged = any(one.aggregation == "avg" for one in thresholds)
@@ -69,15 +70,10 @@ class Stretch:
 
     def _take(self, second: SecondSample, times: int) -> None:
         """Add (1) or remove (-1) a second."""
-        match self._of:
-            case Of.READS:
-                ok, failed, latencies = second.reads_ok, second.reads_failed, second.read_latencies
-            case Of.WRITES:
-                ok, failed, latencies = second.writes_ok, second.writes_failed, second.write_latencies
-            case Of.ALL:
-                ok, failed, latencies = second.ok, second.failures, second.latencies
-        self.ok += times * ok
-        self.failed += times * failed
+        part = second.of(self._kinds)
+        latencies = part.latencies
+        self.ok += times * part.ok
+        self.failed += times * part.failed
         if self._averaged:
             self._sum += times * sum(map(mul, latencies.keys(), latencies.values()))
         if self._percents:

@@ -195,9 +195,7 @@ async def new_run(session: Session, plan: RunPlan, stem: str = "", schedule: Sch
     entries_before = await session.cluster.count_entries() or 0  # None after a stop: the run will not begin
     space = await session.cluster.dataset.space() if plan.write_share else Space()
     space.check(plan.scenario, _planned_writes(plan), plan.payload_bytes)
-    thresholds = for_run(
-        asked_of(session.settings), plan.scenario, plan.users, plan.write_share, session.chosen_scenarios
-    )
+    thresholds = for_run(asked_of(session.settings), plan.scenario, plan.users, plan.workload, session.chosen_scenarios)
     return ScenarioRun(
         plan,
         settings_here(session),

@@ -19,6 +19,7 @@ from confman_tui.results.files.timeline_csv import TimelineWriter
 from confman_tui.results.store.latency_log import READ_LOG, WRITE_LOG, LatencyLog
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.settings import Settings
+from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
 
 
 class RunFiles:
@@ -87,9 +88,9 @@ class RunFiles:
 
     def latencies(self, sample: SecondSample) -> None:
         """Write a second's latencies, separately for reads and writes."""
-        for log, latencies in zip(self._logs, (sample.read_latencies, sample.write_latencies), strict=True):
+        for log, kinds in zip(self._logs, (READ_KINDS, WRITE_KINDS), strict=True):
             if log is not None:
-                log.second(sample.start, sample.end, latencies)
+                log.second(sample.start, sample.end, sample.of(kinds).latencies)
 
     def row(
         self,

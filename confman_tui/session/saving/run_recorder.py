@@ -213,7 +213,7 @@ class ScenarioRun:
             self._files.latencies(sample)
         self._thresholds.second(sample, self.account.elections, running=self.outcome is None)
         self._stop_before_full(sample)
-        sample = sample.without_kinds()
+        sample = sample.compacted()
         self._emit(SampleRecorded(self.plan.scenario, sample, view.leader, view.term, used, self._bound.lasting))
         self._cluster.incidents.on_sample(sample)
         self._row(sample, view, used)

@@ -145,7 +145,7 @@ def write(fake, url, **changes):
 
 
 Bad = Callable[[FakeWorker, int, str], bytes]
-FAILURE = (True, Cause.RESET, "x")
+FAILURE = ("put", Cause.RESET, "x")
 BAD: dict[str, Bad] = {
     "two thousand million failures": lambda fake, run, url: ours(second_counted(run, failures={FAILURE: 2 * 10**9})),
     "a million failures of no node": lambda fake, run, url: ours(second_counted(run, failures={FAILURE: 999_999})),
@@ -154,7 +154,7 @@ BAD: dict[str, Bad] = {
     "a second of next year": lambda fake, run, url: ours(second_counted(run, number=30_000_000)),
     "a second of last year": lambda fake, run, url: ours(second_counted(run, start=now() - 3e7)),
     "half a mark": lambda fake, run, url: ours(second_counted(run, read_marks=[1, 2, 3])),
-    "a formula for a node": lambda fake, run, url: ours(second_counted(run, by_node={"=1+1": [{5: 1}, {}, 0, 0]})),
+    "a formula for a node": lambda fake, run, url: ours(second_counted(run, by_node={"=1+1": {"get": [{5: 1}, 0]}})),
     "another's CPU": lambda fake, run, url: ours(second_counted(run, worker_cpu={"worker-1": 0.1})),
     "a formula for a key": lambda fake, run, url: write(fake, url, key="=1+1"),
     "another's key": lambda fake, run, url: write(fake, url, key="key-000000000001"),

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 from confman_tui.core.percentiles import nearest_ranks
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.run_model import Cause
-from confman_tui.load.second import NodeCounts, SecondCounts
+from confman_tui.load.second import OperationCounts, SecondCounts
 from confman_tui.load.targets import Targets
 from confman_tui.load.totals import RunTotals
 from confman_tui.load.workers import messages
@@ -23,6 +23,7 @@ from confman_tui.load.workers.merge import WAIT_S, SecondsMerger
 from confman_tui.load.workers.messages import PrepareRun, SecondCounted, UseTargets, WriteBatch, WritesReported
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import Access, Account
 from tests.support.load_runs import API_KEY, Book, plan, second_of
 
@@ -30,7 +31,7 @@ texts = st.text(max_size=5).map(messages.plain)
 latencies = st.lists(st.integers(0, 2**40), max_size=30)
 counts = latencies.map(lambda values: dict(Counter(values)))
 nodes = st.sampled_from(["http://a:1", "http://b:2", "http://c:3", ""])
-node_counts = st.builds(NodeCounts, counts, counts, st.integers(0, 99), st.integers(0, 99))
+node_counts = st.dictionaries(st.sampled_from(OperationKind), st.builds(OperationCounts, counts, st.integers(0, 99)))
 
 
 seconds = st.builds(
@@ -39,7 +40,9 @@ seconds = st.builds(
     end=st.just(11.0),
     users=st.integers(0, 1000),
     uncorrected=counts,
-    failures=st.dictionaries(st.tuples(st.booleans(), st.sampled_from(Cause), texts), st.integers(1, 9), max_size=8),
+    failures=st.dictionaries(
+        st.tuples(st.sampled_from(OperationKind), st.sampled_from(Cause), texts), st.integers(1, 9), max_size=8
+    ),
     redirects=counts,
     redirected=st.integers(0, 50),
     by_node=st.dictionaries(nodes, node_counts, max_size=3),
@@ -80,7 +83,9 @@ not_numbers = st.none() | st.text() | st.integers(-(2**63), -1) | st.floats(allo
 
 @given(not_numbers)
 def test_malformed_seconds_are_refused(value):
-    message = SecondCounted(1, 1, False, second_of(0.0, 1.0, reads=[5], failures={(True, Cause.RESET, "x"): 1}))
+    message = SecondCounted(
+        1, 1, False, second_of(0.0, 1.0, reads=[5], failures={(OperationKind.PUT, Cause.RESET, "x"): 1})
+    )
     counts: dict[str, Any] = msgspec.msgpack.decode(messages.encode(message), strict=False)["counts"]
     changes: tuple[dict[str, object], ...] = (
         {"read_marks": value},
@@ -229,10 +234,10 @@ def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
     at = 100.0
     for name, reads, values, failed, delay in reported:
         number[name] += 1
-        failures = {(True, Cause.TIMEOUT, "timeout"): 1} if failed else {}
+        failures = {(OperationKind.PUT, Cause.TIMEOUT, "timeout"): 1} if failed else {}
         end = 100.0 + number[name]
         second = second_of(end - 1, end, reads=reads, writes=values, node=f"http://{name}:1", failures=failures)
-        second.by_node[f"http://{name}:1"].writes_failed += failed
+        second.by_node[f"http://{name}:1"][OperationKind.PUT].failed += failed
         merger.add(name, number[name], second)
         at = max(at, end) + delay
         whole += merger.due(at)

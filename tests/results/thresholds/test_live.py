@@ -10,10 +10,11 @@ from hypothesis import strategies as st
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.run_model import Cause
+from confman_tui.load.run_model import Cause, OperationSample
 from confman_tui.results.model import Outage, ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.live import LiveThresholds, seconds_without_writes
+from confman_tui.settings.workload import OperationKind
 from tests.support import result_samples
 
 OPEN, HELD, BROKEN, UNKNOWN = (
@@ -34,8 +35,10 @@ def second(number, writes=(), reads=(), failed=0, **changes):
         writes_failed=failed,
         failed={Cause.TIMEOUT: failed} if failed else {},
         latencies=Counter([*writes, *reads]),
-        read_latencies=Counter(reads),
-        write_latencies=Counter(writes),
+        operations={
+            OperationKind.GET: OperationSample(len(reads), 0, latencies=Counter(reads)),
+            OperationKind.PUT: OperationSample(len(writes), failed, latencies=Counter(writes)),
+        },
     )
     return replace(plain, **changes)  # type: ignore[arg-type]
 
