@@ -56,15 +56,15 @@ def parse_node(text: str) -> str:
     shown = _shown(stripped)
     scheme, separator, rest = stripped.partition("://")
     scheme = scheme.lower()
+    if "@" in stripped:
+        # The part before the @ may be a password, so this sentence doesn't repeat the address.
+        raise UsageError(f"an address of a node must not hold a user or a password: {_EXAMPLE}")
     if not separator or scheme not in _SCHEME_PORTS:
-        raise UsageError(f"the address {shown} has no http:// or https:// in front: {_EXAMPLE}")
+        raise UsageError(f"the address {shown} is not HOST:PORT and has no http:// or https:// in front: {_EXAMPLE}")
     # urlsplit silently drops tabs and line breaks, which would change the address.
     if any(char.isspace() or not char.isprintable() for char in rest) or "\\" in rest:
         raise UsageError(f"the address {shown} contains an invalid character: {_EXAMPLE}")
     authority, slash, path = rest.partition("/")
-    if "@" in authority:
-        # The part before the @ may be a password, so this sentence doesn't repeat the address.
-        raise UsageError(f"an endpoint must not contain a user or a password: {_EXAMPLE}")
     if "?" in rest or "#" in rest:
         raise UsageError(f"the address {shown} must not have a query or a fragment: {_EXAMPLE}")
     if slash and path:

@@ -6,9 +6,10 @@ only from ``SSL_CERT_FILE`` or ``SSL_CERT_DIR``, else from the system and certif
 
 from __future__ import annotations
 
+import inspect
 import os
 import ssl
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -37,6 +38,8 @@ class TlsOptions:
     """Absolute path of this program's own certificate, in PEM, for nodes that ask for one."""
     key_file: str | None = None
     """The same of its private key; None: it is in ``cert_file``."""
+    server_name: str | None = None
+    """Sent as SNI and required in the nodes' certificates; None: the host of each address."""
 
     @classmethod
     def of(cls, settings: Settings) -> TlsOptions:
@@ -45,7 +48,7 @@ class TlsOptions:
             str(file.absolute()) if file is not None else None
             for file in (settings.ca_file, settings.cert_file, settings.key_file)
         )
-        return cls(ca, settings.insecure, cert, key)
+        return cls(ca, settings.insecure, cert, key, settings.tls_server_name)
 
     def check(self) -> None:
         """Read the files that are named. Raises UsageError, as `make_context` does."""
@@ -73,6 +76,8 @@ def make_context(options: TlsOptions, kind: type[ssl.SSLContext] = ssl.SSLContex
         UsageError: the file of CAs can't be used; names it and the setting that it came from.
     """
     context = kind(ssl.PROTOCOL_TLS_CLIENT)
+    if options.server_name is not None:
+        _pin_server_name(context, options.server_name)
     if options.cert_file is not None:
         _present(context, options.cert_file, options.key_file)
     if options.insecure:
@@ -102,6 +107,21 @@ def plain_context() -> ssl.SSLContext:
 def context_for(nodes: Iterable[str], options: TlsOptions) -> ssl.SSLContext:
     """The context for these nodes, with CAs only if one of them uses TLS. Raises as `make_context` does."""
     return make_context(options) if needs_tls(nodes) else plain_context()
+
+
+def _pin_server_name(context: ssl.SSLContext, name: str) -> None:
+    """Replace the host name in every handshake. Done in the context, so that it holds for every transport."""
+
+    def pinned(wrap: Callable[..., object]) -> Callable[..., object]:
+        def call(*arguments: object, **keywords: object) -> object:
+            bound = inspect.signature(wrap).bind(*arguments, **keywords)
+            bound.arguments["server_hostname"] = name
+            return wrap(*bound.args, **bound.kwargs)
+
+        return call
+
+    for method in ("wrap_socket", "wrap_bio"):
+        setattr(context, method, pinned(getattr(context, method)))
 
 
 def _present(context: ssl.SSLContext, cert: str, key: str | None) -> None:
@@ -174,7 +194,7 @@ def tls_failure(error: ssl.SSLError) -> str:
     if code in _UNKNOWN_CA:
         return "its certificate is signed by a CA that is not trusted here (--ca-file FILE names one)"
     if code in _OTHER_HOST:
-        return "its certificate is for another host"
+        return "its certificate is for another host (--tls-server-name NAME sets the expected one)"
     if code == _EXPIRED:
         return "its certificate has expired"
     if code == _NOT_YET_VALID:

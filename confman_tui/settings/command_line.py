@@ -38,7 +38,7 @@ class Parsed:
 
 
 def _option(setting: Setting) -> click.Option:
-    flags = [flag for flag in (setting.flag, setting.short) if flag]
+    flags = [flag for flag in (setting.flag, setting.short, setting.alias) if flag]
     if setting.bare:
         return click.Option(flags, is_flag=False, flag_value=setting.bare)
     return click.Option(flags, is_flag=setting.switch or None, multiple=setting.many)
@@ -67,7 +67,7 @@ _ELSEWHERE = {
     **dict.fromkeys(("time", "run-time", "length", "period"), "duration"),
     **dict.fromkeys(("clients", "concurrency", "connections", "threads", "vus"), "users"),
     **dict.fromkeys(("qps", "rps", "throughput", "spawn-rate"), "rate"),
-    **dict.fromkeys(("endpoint", "endpoints", "servers", "url", "urls"), "nodes"),
+    **dict.fromkeys(("endpoint", "servers", "url", "urls"), "nodes"),
     **dict.fromkeys(("val-size", "value-size"), "payload"),
 }
 """What other load generators call a flag, for a hint."""
@@ -181,7 +181,9 @@ def _unknown_flag(option: str, argv: Sequence[str]) -> str:
 
 
 def _wrong_value(flag: str) -> str:
-    setting = BY_NAME.get(flag.removeprefix("--")) or next((one for one in SETTINGS if one.short == flag), None)
+    setting = BY_NAME.get(flag.removeprefix("--")) or next(
+        (one for one in SETTINGS if flag in (one.short, one.alias)), None
+    )
     return f"{flag} takes no value" if setting is None or setting.switch else f"{flag} needs a value: {setting.metavar}"
 
 

@@ -44,6 +44,7 @@ def make_consistent(draft: Draft) -> None:
     _settle_scenarios(draft)
     _settle_read_only(draft)
     _settle_cluster(draft)
+    _settle_schemes(draft)
     _settle_demo_system(draft)
     _settle_demo_ports(draft)
     draft.values["poll_alert_s"] = min(draft.values["poll_alert_s"], draft.values["poll_s"])
@@ -128,6 +129,14 @@ def _settle_cluster(draft: Draft) -> None:
             return
     for name in ("nodes", "host"):
         draft.use_default(name, demo, "the demo cluster's own")
+
+
+def _settle_schemes(draft: Draft) -> None:
+    """``HOST:PORT`` means https if any TLS setting or https endpoint is given, and http otherwise."""
+    given = {name: draft.values[name] for name in ("host", "nodes") if draft.values[name] is not None}
+    tls = any(draft.values[name] for name in ("ca_file", "cert_file", "tls_server_name", "insecure"))
+    tls = tls or any("https://" in text.lower() for text in given.values())
+    draft.values.update({name: values.with_scheme(text, tls=tls) for name, text in given.items()})
 
 
 def _settle_demo_system(draft: Draft) -> None:

@@ -130,6 +130,7 @@ def _row(setting: Setting, command: str) -> tuple[str, str]:
     elif setting.default is not None and not setting.switch and not setting.secret:
         text += f" (default: {setting.default})"
     short = f"{setting.short}, " if setting.short else ""
+    text += f"; also {setting.alias}" if setting.alias else ""
     return f"{short}{setting.flag} {setting.metavar}".rstrip(), text
 
 

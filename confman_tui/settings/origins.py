@@ -17,7 +17,9 @@ class Rank(IntEnum):
     """The theme last chosen on the screen."""
     FILE = 2
     ENVIRONMENT = 3
-    FLAG = 4
+    CHOSEN = 4
+    """The variables that ``--from-env`` asks for."""
+    FLAG = 5
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,23 +5,23 @@ Flags win over the environment, the environment over the file, the file over the
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from confman_tui.core.errors import UsageError
-from confman_tui.settings import settings_file
+from confman_tui.settings import settings_file, values
 from confman_tui.settings.consistency import make_consistent
 from confman_tui.settings.options import SETTINGS, Settings
 from confman_tui.settings.origins import Draft, Origin, Rank
 from confman_tui.settings.setting import BENCH, CLEAN, Setting
 from confman_tui.settings.settings_file import FileSettings
+from confman_tui.settings.sources import Flags, origins_of
 from confman_tui.settings.themes import THEMES
 from confman_tui.settings.values import closest, shown
 
-Flags = Mapping[str, str | bool | Sequence[str]]
-"""Values from the command line by setting's name: a text, True for a switch, or a list of texts."""
+__all__ = ["Flags", "Resolved", "check_keys", "from_fields", "resolve"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,17 +72,20 @@ def resolve(
         command: ``bench``, or one of `confman_tui.settings.setting.SUBCOMMANDS`.
         flags: The values from the command line (`confman_tui.settings.command_line.parse`).
         environ: The environment, usually ``os.environ``. An empty variable counts as not set.
-        config_file: The settings file, usually `confman_tui.core.paths.config_file`; None reads none.
+        config_file: The default file, usually `confman_tui.core.paths.config_file`; None reads none.
         remembered_theme: The theme chosen last on the screen (`confman_tui.settings.themes`).
         words: The words after the command.
 
     Raises:
         UsageError: a value is wrong, or two settings contradict each other; names the flag, variable or file.
     """
+    if "config" in flags:
+        config_file = _named_file(str(flags["config"]))
     file = settings_file.read(config_file) if config_file is not None else FileSettings()
+    origins = origins_of(flags, environ, file, config_file)
     draft = Draft(command, {}, {})
     for setting in SETTINGS:
-        origin = _origin(setting, flags, environ, file, config_file)
+        origin = origins.get(setting.name) or Origin(Rank.DEFAULT, "default", setting.default)
         if setting.name == "theme" and origin.rank is Rank.DEFAULT and remembered_theme in THEMES:
             origin = Origin(Rank.REMEMBERED, "chosen last", remembered_theme)
         draft.origins[setting.name] = origin
@@ -111,19 +114,16 @@ def from_fields(texts: Mapping[str, str]) -> Settings:
         raise ValueError(str(error).replace("--", "")) from None
 
 
-def _origin(
-    setting: Setting, flags: Flags, environ: Mapping[str, str], file: FileSettings, config_file: Path | None
-) -> Origin:
-    flag = flags.get(setting.name)
-    if flag is not None:
-        if isinstance(flag, bool):
-            flag = "true" if flag else "false"
-        return Origin(Rank.FLAG, "flag", flag if isinstance(flag, str) else ",".join(flag))
-    if setting.env is not None and (text := environ.get(setting.env, "").rstrip("\r\n")):
-        return Origin(Rank.ENVIRONMENT, setting.env, text)
-    if setting.name in file.texts:
-        return Origin(Rank.FILE, str(config_file), file.texts[setting.name])
-    return Origin(Rank.DEFAULT, "default", setting.default)
+def _named_file(text: str) -> Path:
+    """The file of ``--config``. Unlike the default one, it must exist."""
+    try:
+        path = values.file(text)
+        path.stat()
+    except ValueError as error:
+        raise UsageError(f"--config: {error}") from None
+    except OSError as error:
+        raise UsageError(f"--config: {text!r} can't be read: {error.strerror}") from None
+    return path
 
 
 def _value(setting: Setting, text: str | None) -> Any:

@@ -71,6 +71,8 @@ class Setting:
     help: str
     short: str = ""
     """Its short form, such as ``-o``; empty: it has none."""
+    alias: str = ""
+    """Another flag for it, as other tools spell it; also a key of the settings file."""
     many: bool = False
     """May be given several times; the value is then a tuple."""
     listed: bool = False
@@ -119,6 +121,7 @@ def setting(
     *,
     repr: bool = True,
     short: str = "",
+    alias: str = "",
     bare: str = "",
     **more: bool,
 ) -> Any:
@@ -138,6 +141,7 @@ def setting(
         "default": default if metavar else "false",
         "help": help,
         "short": short,
+        "alias": alias,
         "bare": bare,
         **more,
     }

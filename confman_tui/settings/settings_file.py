@@ -1,4 +1,4 @@
-"""Reads the settings file: TOML with keys named like the flags, and a table ``[keys]`` for the screen's keys."""
+"""Reads the settings file: TOML with keys named like the flags, ``[contexts.NAME]`` tables, and ``[keys]``."""
 
 from __future__ import annotations
 
@@ -14,10 +14,11 @@ from confman_tui.settings import values
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.setting import Setting
 
-KEYS_TABLE = "keys"
+KEYS_TABLE, CONTEXTS_TABLE = "keys", "contexts"
 _IN_FILE = {
     setting.name: setting for setting in SETTINGS if setting.in_file or not (setting.flag_only or setting.env_only)
 }
+_ALIASES = {setting.alias.removeprefix("--"): setting.name for setting in SETTINGS if setting.alias}
 _LARGEST = 1024 * 1024
 
 
@@ -29,6 +30,8 @@ class FileSettings:
     """The values by setting, as a flag would have them."""
     keys: Mapping[str, str] = field(default_factory=dict)
     """The keys by binding id."""
+    contexts: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    """The values of each context, by its name."""
 
 
 def read(path: Path) -> FileSettings:
@@ -39,26 +42,50 @@ def read(path: Path) -> FileSettings:
             names the file, the key and what is allowed.
     """
     try:
-        text = _read(path)
+        text = read_text(path)
     except (FileNotFoundError, NotADirectoryError):
         return FileSettings()
     except OSError as error:
         raise UsageError(f"{path}: can't be read: {error.strerror or error}") from error
     except ValueError as error:
         raise UsageError(f"{path}: {error}") from error
-    keys: dict[str, str] = {}
-    texts: dict[str, str] = {}
-    for written, value in _document(path, text).items():
+    table = _by_name(str(path), _document(path, text))
+    keys, contexts = _keys(path, table.pop(KEYS_TABLE, {})), _contexts(path, table.pop(CONTEXTS_TABLE, {}))
+    return FileSettings(_texts(str(path), table), keys, contexts)
+
+
+def _by_name(where: str, table: Mapping[str, object]) -> dict[str, object]:
+    """A table with each key spelled as its flag; raises UsageError for unknown and repeated ones."""
+    named: dict[str, object] = {}
+    for written, value in table.items():
         name = written.lower().replace("_", "-")
-        if name in texts or (name == KEYS_TABLE and keys):
-            raise UsageError(f"{path}: {name} is set twice; leave one of the two out")
-        if name == KEYS_TABLE:
-            keys = _keys(path, value)
-        elif name in _IN_FILE:
-            texts[name] = _text(path, _IN_FILE[name], value)
-        else:
-            raise UsageError(f"{path}: {_unknown(written)}")
-    return FileSettings(texts, keys)
+        name = _ALIASES.get(name, name)
+        if name in named:
+            raise UsageError(f"{where}: {name} is there twice; leave one of the two out")
+        if name not in (*_IN_FILE, KEYS_TABLE, CONTEXTS_TABLE):
+            raise UsageError(f"{where}: {_unknown(written)}")
+        named[name] = value
+    return named
+
+
+def _texts(where: str, table: Mapping[str, object]) -> dict[str, str]:
+    return {name: _text(where, _IN_FILE[name], value) for name, value in table.items()}
+
+
+def _contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
+    if not (isinstance(tables, dict) and all(isinstance(table, dict) for table in tables.values())):
+        raise UsageError(f'{path}: each context must be a table: [contexts.NAME], then lines such as nodes = "…"')
+    contexts = {}
+    for name, written in tables.items():
+        try:
+            where = f"{path} [contexts.{values.label(name)}]"
+        except ValueError as error:
+            raise UsageError(f"{path}: the name of a context {error}") from None
+        table = _by_name(where, written)
+        if misplaced := table.keys() & {"context", KEYS_TABLE, CONTEXTS_TABLE}:
+            raise UsageError(f"{where}: {min(misplaced)} belongs at the top of the file, before the first context")
+        contexts[name] = _texts(where, table)
+    return contexts
 
 
 def _document(path: Path, text: str) -> dict[str, object]:
@@ -75,10 +102,10 @@ def _document(path: Path, text: str) -> dict[str, object]:
                 why = f'is not TOML: {error}; a line looks like users = 10 or tier = "large"'
                 raise UsageError(f"{path}: {why}") from None
     except RecursionError:
-        raise UsageError(f"{path}: is nested too deeply: a settings file holds keys, lists and one table") from None
+        raise UsageError(f"{path}: is nested too deeply: a settings file holds keys, lists and tables") from None
 
 
-def _read(path: Path) -> str:
+def read_text(path: Path) -> str:
     """The text of a file. Never blocks, as opening a pipe would."""
     descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
     try:
@@ -95,10 +122,11 @@ def _read(path: Path) -> str:
 def _unknown(name: str) -> str:
     close = values.closest(name.lower().replace("_", "-"), _IN_FILE)
     hint = f"did you mean {close}? K" if close else "k"
-    return f"the key {values.shown(name)} is not known; {hint}nown keys: {', '.join((*_IN_FILE, f'[{KEYS_TABLE}]'))}"
+    known = ", ".join((*_IN_FILE, f"[{CONTEXTS_TABLE}.NAME]", f"[{KEYS_TABLE}]"))
+    return f"the key {values.shown(name)} is not known; {hint}nown keys: {known}"
 
 
-def _text(path: Path, setting: Setting, value: object) -> str:
+def _text(path: str, setting: Setting, value: object) -> str:
     """A TOML value as the text that a flag would have, so that one parser serves all sources."""
     if isinstance(value, bool) and (setting.switch or values.OFF in setting.metavar):
         return str(value).lower()
@@ -114,7 +142,7 @@ def _text(path: Path, setting: Setting, value: object) -> str:
     raise UsageError(f"{path}: {setting.name}: must be a string or a number{array}")
 
 
-def _by_scenario(path: Path, setting: Setting, table: dict[str, object]) -> list[str]:
+def _by_scenario(path: str, setting: Setting, table: dict[str, object]) -> list[str]:
     """The values of a table by scenario's name, each prefixed with the name as for a flag."""
     texts = []
     for name, value in table.items():

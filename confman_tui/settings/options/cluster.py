@@ -28,8 +28,9 @@ class ClusterOptions:
     nodes: str | None = _option(
         "--nodes URL,URL,URL",
         NEEDS_CLUSTER | {WORKER},
-        "addresses of all nodes, one to nine (default: ports 6100, 6200 and 6300 on the host of --host)",
+        "one to nine endpoints, as URL or HOST:PORT (default: ports 6100, 6200 and 6300 on the host of --host)",
         values.urls,
+        alias="--endpoints",
         listed=True,
     )
     """The nodes as they were written, separated by commas; None: the default ones on the entry's host."""
@@ -93,6 +94,26 @@ class ClusterOptions:
         NEEDS_CLUSTER | {WORKER},
         "CA bundle (PEM) for https endpoints (default: SSL_CERT_FILE, else those of this machine)",
         values.file,
+        alias="--cacert",
+    )
+    tls_server_name: str | None = _option(
+        "--tls-server-name NAME",
+        NEEDS_CLUSTER | {WORKER},
+        "name that the nodes' certificates must have, such as server.dc1.consul (default: each endpoint's host)",
+        values.server_name,
+    )
+    from_env: bool = _option(
+        "--from-env",
+        NEEDS_CLUSTER | {WORKER},
+        "take endpoints and credentials from the ETCDCTL_* or CONSUL_* environment variables",
+        flag_only=True,
+    )
+    max_connections: int | None = _option(
+        "--max-connections N",
+        MAKES_LOAD,
+        "connections that a node accepts from one address; runs stay below it (default: 200 on Consul, as its "
+        "http_max_conns_per_client; no limit elsewhere)",
+        values.integer(100, 1_000_000),
     )
     insecure: bool = _option(
         "--insecure",

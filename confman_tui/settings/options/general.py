@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial
+from pathlib import Path
 
+from confman_tui.settings import values
 from confman_tui.settings.setting import CLEAN, EVERY_COMMAND, MAKES_LOAD, RUNS, setting
 
 _option = partial(setting, "general")
@@ -23,6 +25,12 @@ class GeneralOptions:
     )
     clean_tier: str | None
     """The only tier that ``clean`` removes; None: all tiers."""
+    config: Path | None = _option(  # noqa: RUF009 (it makes a field)
+        "--config FILE", EVERY_COMMAND, "settings file to read instead of the default one", values.file, flag_only=True
+    )
+    context: str | None = _option(
+        "--context NAME", EVERY_COMMAND, "use the cluster in the settings file's table [contexts.NAME]", values.label
+    )
     print_config: bool = _option(
         "--print-config", EVERY_COMMAND, "show the effective settings and where each comes from", flag_only=True
     )

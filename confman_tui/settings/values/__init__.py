@@ -28,8 +28,10 @@ from confman_tui.settings.values.places import (
     folder,
     host_port,
     ports,
+    server_name,
     terminal_size,
     urls,
+    with_scheme,
 )
 from confman_tui.settings.values.times import probe, seconds, since, whole_seconds
 from confman_tui.settings.values.typed import closest, plain, shown, tidy
@@ -84,6 +86,7 @@ __all__ = [
     "probe",
     "rate",
     "seconds",
+    "server_name",
     "shown",
     "since",
     "size_words",
@@ -94,4 +97,5 @@ __all__ = [
     "urls",
     "verify",
     "whole_seconds",
+    "with_scheme",
 ]

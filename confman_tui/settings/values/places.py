@@ -51,6 +51,21 @@ def urls(value: str) -> str:
     return text(",".join(tidy(part) for part in tidy(value).split(",")))
 
 
+def with_scheme(addresses: str, *, tls: bool) -> str:
+    """Comma-separated addresses, with a scheme in front of each ``HOST:PORT``."""
+    scheme = "https://" if tls else "http://"
+    parts = map(tidy, addresses.split(","))
+    return ",".join(scheme + part if re.fullmatch(r"[^/]+:[0-9]+/?", part) else part for part in parts)
+
+
+def server_name(value: str) -> str:
+    """A host name or IP address, as a certificate lists it."""
+    name = tidy(value)
+    if not re.fullmatch(r"(?ai)(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*|[0-9a-f]{0,4}(:[0-9a-f]{0,4}){2,7}", name):
+        raise ValueError(f"{shown(value)} must be a host name without scheme or port, such as server.dc1.consul")
+    return name
+
+
 def terminal_size(value: str) -> tuple[int, int]:
     """Columns and rows of a terminal, such as ``120x40``."""
     found = re.fullmatch(r"(?a)([0-9]{1,4}) ?[x×*] ?([0-9]{1,4})", tidy(value).lower())

@@ -62,14 +62,13 @@ def label(value: str) -> str:
 
 
 def namespace(text: str) -> str:
-    """A namespace's name: letters, digits, dots, slashes, hyphens and underscores."""
+    """A namespace, or a key prefix up to a slash, such as ``/registry``. Returned without that last slash."""
     name = tidy(text)
-    if not re.fullmatch(r"(?a)[A-Za-z0-9][\w./-]{0,252}", name):
+    if not re.fullmatch(r"(?a)/|/?\w[\w./:@=+-]{0,252}", name):
         raise ValueError(
-            f"{shown(text)} is not a valid namespace name: "
-            "up to 253 letters, digits, dots, slashes, hyphens and underscores"
+            f"{shown(text)} is not a valid namespace name: up to 253 letters, digits and the signs . / - _ : @ = +"
         )
-    return name
+    return name.removesuffix("/")
 
 
 def threshold(text: str) -> str:

@@ -1,0 +1,114 @@
+"""``--from-env``: translates the environment variables of ``etcdctl`` and ``consul`` into settings."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+
+from confman_tui.core.errors import UsageError
+from confman_tui.settings import settings_file, values
+from confman_tui.settings.origins import Origin, Rank
+from confman_tui.systems import SYSTEMS
+
+_SETTING_OF = {
+    "etcd": {
+        "ETCDCTL_ENDPOINTS": "nodes",
+        "ETCDCTL_CACERT": "ca-file",
+        "ETCDCTL_CERT": "cert",
+        "ETCDCTL_KEY": "key",
+        "ETCDCTL_USER": "user",
+        "ETCDCTL_PASSWORD": "password",
+        "ETCDCTL_INSECURE_SKIP_TLS_VERIFY": "insecure",
+    },
+    "consul": {
+        "CONSUL_HTTP_ADDR": "nodes",
+        "CONSUL_CACERT": "ca-file",
+        "CONSUL_CLIENT_CERT": "cert",
+        "CONSUL_CLIENT_KEY": "key",
+        "CONSUL_TLS_SERVER_NAME": "tls-server-name",
+        "CONSUL_HTTP_TOKEN": "api-key",
+        "CONSUL_HTTP_TOKEN_FILE": "api-key",
+    },
+}
+"""By system and variable. Of two variables for one setting, the later one wins."""
+_UNSUPPORTED = {
+    "etcd": {"ETCDCTL_DISCOVERY_SRV": "list the endpoints in ETCDCTL_ENDPOINTS"},
+    "consul": {
+        "CONSUL_CAPATH": "name one file in CONSUL_CACERT, or the folder in SSL_CERT_DIR",
+        "CONSUL_HTTP_AUTH": "connect to the servers directly, with a token",
+        "CONSUL_NAMESPACE": "use a token of that namespace",
+        "CONSUL_PARTITION": "use a token of that partition",
+    },
+}
+"""Variables that would change where requests go or who is trusted, each with what to do instead."""
+
+
+def variables_set(environ: Mapping[str, str]) -> list[str]:
+    """The names of the variables that ``--from-env`` would read."""
+    return [name for table in _SETTING_OF.values() for name in table if environ.get(name)]
+
+
+def read(environ: Mapping[str, str], system: str) -> dict[str, Origin]:
+    """The settings that the variables stand for, by name; always with ``system`` and ``nodes``.
+
+    Args:
+        environ: an empty variable counts as not set.
+        system: whose variables; ``auto``: of the only system that has any set.
+
+    Raises:
+        UsageError: none are set, those of both systems are, or one can't be used.
+    """
+    system = _system(environ, system)
+    for name, instead in _UNSUPPORTED[system].items():
+        if environ.get(name, "") not in ("", "default"):
+            raise UsageError(f"--from-env: {name} is not supported; unset it and {instead}")
+    found = {
+        "system": ("--from-env", system),
+        "nodes": ("--from-env", f"127.0.0.1:{SYSTEMS[system].facts.ports[0]}"),
+        **{setting: (name, environ[name]) for name, setting in _SETTING_OF[system].items() if environ.get(name)},
+    }
+    if system == "etcd":
+        tls = not _switch(environ, "ETCDCTL_INSECURE_TRANSPORT", default=True)
+        user, colon, password = environ.get("ETCDCTL_USER", "").partition(":")
+        if colon:
+            # Split even beside ETCDCTL_PASSWORD: the user's name is shown and saved.
+            found = {"password": ("ETCDCTL_USER", password), **found, "user": ("ETCDCTL_USER", user)}
+    else:
+        tls = _switch(environ, "CONSUL_HTTP_SSL", default=False)
+        if not _switch(environ, "CONSUL_HTTP_SSL_VERIFY", default=True):
+            found["insecure"] = ("CONSUL_HTTP_SSL_VERIFY", "true")
+        if path := environ.get("CONSUL_HTTP_TOKEN_FILE"):
+            found["api-key"] = ("CONSUL_HTTP_TOKEN_FILE", _token(path))
+    # Certificates make etcdctl use TLS, as they do here; consul goes by its switch alone.
+    if tls or system == "consul":
+        where, nodes = found["nodes"]
+        found["nodes"] = (where, values.with_scheme(nodes, tls=tls))
+    return {setting: Origin(Rank.CHOSEN, where, text) for setting, (where, text) in found.items()}
+
+
+def _system(environ: Mapping[str, str], named: str) -> str:
+    if named in SYSTEMS and named not in _SETTING_OF:
+        raise UsageError(f"--from-env reads the variables of etcdctl or consul, so it does not go with {named}")
+    candidates = [named] if named in _SETTING_OF else list(_SETTING_OF)
+    present = [system for system in candidates if any(map(environ.get, _SETTING_OF[system]))]
+    if not present:
+        examples = " or ".join(next(iter(_SETTING_OF[system])) for system in candidates)
+        raise UsageError(f"--from-env: no endpoints or credentials are set; export {examples}")
+    if len(present) > 1:
+        raise UsageError("--from-env: both ETCDCTL_* and CONSUL_* are set; add --system etcd or --system consul")
+    return present[0]
+
+
+def _switch(environ: Mapping[str, str], name: str, *, default: bool) -> bool:
+    try:
+        return values.boolean(environ[name]) if environ.get(name) else default
+    except ValueError as error:
+        raise UsageError(f"{name}: {error}") from None
+
+
+def _token(path: str) -> str:
+    try:
+        return settings_file.read_text(Path(path.strip()))
+    except (OSError, ValueError, UsageError) as error:
+        why = error.strerror if isinstance(error, OSError) else "it is not a small text file"
+        raise UsageError(f"CONSUL_HTTP_TOKEN_FILE: the file can't be read: {why}") from None
