@@ -252,7 +252,9 @@ def test_reads_within_a_second_are_all_of_its_reads_and_no_others(steps):
             ended += [at] * (what != "write")
     for second in seconds:
         parts = second.reads_within()
-        assert sum(ok for *_, ok, _failed in parts) == second.reads.total()
+        assert sum(ok for *_, ok, _failed in parts) == sum(
+            sum(part.latencies.values()) for kind, part in second.by_operation().items() if kind == "get"
+        )
         assert sum(failed for *_, failed in parts) == sum(
             count for (write, *_), count in second.failures.items() if not write
         )

@@ -246,7 +246,7 @@ def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
     whole += [*merger.due(at), *merger.rest()]
     assert merger.pending == 0
     for second in whole:
-        pooled = second.reads + second.writes
+        pooled = sum((Counter(part.latencies) for part in second.by_operation().values()), Counter())
         sample = totals.add(second)
         samples.append(sample)
         assert sample.ok == pooled.total()
@@ -286,7 +286,12 @@ def test_a_second_waits_for_the_late_but_not_for_long():
     merger.add("a", 1, second_of(0.0, 1.0, users=2, reads=[10], in_flight=1))
     assert merger.due(1.0 + WAIT_S - 0.01) == []
     (first,) = merger.due(1.0 + WAIT_S)
-    assert (first.start, first.end, first.reads, first.users) == (0.0, 1.0, Counter([10]), 2)
+    assert (first.start, first.end, first.by_operation()[OperationKind.GET].latencies, first.users) == (
+        0.0,
+        1.0,
+        Counter([10]),
+        2,
+    )
     # b's first second counts for the next one; its users and its requests in flight count once
     merger.add("b", 1, second_of(0.0, 1.0, users=3, reads=[20], in_flight=3))
     merger.add("b", 2, second_of(1.0, 2.0, users=3, reads=[30], in_flight=2))
@@ -294,7 +299,11 @@ def test_a_second_waits_for_the_late_but_not_for_long():
     merger.add("a", 2, second_of(1.0, 2.01, users=2, reads=[40], in_flight=1))
     (second,) = merger.due(2.1)
     assert (second.start, second.end) == (1.0, 2.01)
-    assert (sorted(second.reads), second.users, second.in_flight) == ([20, 30, 40], 5, 3)
+    assert (sorted(second.by_operation()[OperationKind.GET].latencies), second.users, second.in_flight) == (
+        [20, 30, 40],
+        5,
+        3,
+    )
 
 
 def test_a_worker_that_is_gone_is_not_waited_for():
@@ -304,7 +313,7 @@ def test_a_worker_that_is_gone_is_not_waited_for():
     merger.add("a", 1, second_of(0.0, 1.0, reads=[10]))
     assert merger.due(1.01) == []
     merger.leave("b")
-    assert [second.reads for second in merger.due(1.01)] == [Counter([10])]
+    assert [second.by_operation()[OperationKind.GET].latencies for second in merger.due(1.01)] == [Counter([10])]
     merger.add("a", 2, second_of(1.0, 1.4, reads=[11]), last=True)
     assert [second.end for second in [*merger.due(9.0), *merger.rest()]] == [1.4]
 
