@@ -95,9 +95,8 @@ class ConfmanClient:
         self.system = SYSTEMS[access.system]
         self._consistency = access.consistency
         self._exchange = Exchange(
-            self.system,
+            access,
             api_key,
-            access.account,
             nodes,
             timeout_s=timeout_s,
             connect_s=connect_s,
@@ -121,7 +120,7 @@ class ConfmanClient:
     @property
     def account(self) -> Account | None:
         """With the latest token, so that a login need not be part of what is measured."""
-        return self._exchange.account
+        return self._exchange.credentials.account
 
     def know_others(self, others: Mapping[str, str]) -> None:
         """From now on follow redirects to these names of nodes, too (`NodeNames.others`, which may go on growing)."""
@@ -334,15 +333,30 @@ class ConfmanClient:
 
     # How a request goes
 
-    async def _ask(
-        self, node: str, request: Request, *, missing_ok: bool = False, limit: int | None = None, bulk: bool = False
-    ) -> Answer:
+    async def invoke(self, node: str, request: Request, limit: int | None = None, *, bulk: bool = False) -> Answer:
+        """The response to any request of the system's, whatever its status. See `Exchange.send`."""
         if limit is None:
             limit = bounds.entry_bytes(len(request.body or b""))
         try:
-            answer = await self._exchange.send(node, request, limit, bulk=bulk)
+            return await self._exchange.send(node, request, limit, bulk=bulk)
         except (httpx.HTTPError, TimeoutError) as error:
             raise self._unreachable(node, error) from None
+
+    async def follow(self, node: str, request: Request, limit: int = bounds.KEPT_LIST_BYTES) -> AsyncGenerator[bytes]:
+        """The messages of a streaming call, a line each, until the node ends it. See `Exchange.follow`."""
+        try:
+            async with self._exchange.follow(node, request, limit) as (opened, lines):
+                if opened.response.status_code != 200:
+                    raise self._error_of(await self._exchange.read_problem(opened))
+                async for line in lines:
+                    yield line
+        except (httpx.HTTPError, TimeoutError) as error:
+            raise self._unreachable(node, error) from None
+
+    async def _ask(
+        self, node: str, request: Request, *, missing_ok: bool = False, limit: int | None = None, bulk: bool = False
+    ) -> Answer:
+        answer = await self.invoke(node, request, limit, bulk=bulk)
         if answer.outcome.meaning is Meaning.DONE or (missing_ok and answer.outcome.meaning is Meaning.MISSING):
             return answer
         raise self._error_of(answer)

@@ -1,10 +1,6 @@
 """Sends one request to a node and reads its answer, within bounds on size, time and redirects.
 
-httpx follows no redirects, since each carries the API key. A 307 or 308 is followed here once, by sending the same
-request again to the configured node that it names (`confman_tui.clients.redirects`). With an account, a request whose
-token is missing or has expired is sent again with a new one.
-
-`confman_tui.clients.client` interprets the answers.
+`confman_tui.clients.policy` decides on redirects and logins, and `confman_tui.clients.client` interprets the answers.
 """
 
 from __future__ import annotations
@@ -13,7 +9,7 @@ import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager, nullcontext
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Final, cast
 
 import httpx
@@ -23,10 +19,11 @@ from confman_tui.clients.answers import Answer, redirected_again, redirected_awa
 from confman_tui.clients.api import NotConfmanError, OversizedError
 from confman_tui.clients.http_failures import plain
 from confman_tui.clients.light_transport import MOST_BYTES, LightTransport
-from confman_tui.clients.redirects import FOLLOWED, NO_OTHERS, OTHERS, target_of
+from confman_tui.clients.policy import Call, Credentials, Login, Refusal, Step
+from confman_tui.clients.redirects import NO_OTHERS, target_of
 from confman_tui.clients.tls import plain_context
 from confman_tui.settings.values import size_words
-from confman_tui.systems.interface import UNKNOWN_CLIENT, Account, Request, System
+from confman_tui.systems.interface import Access, Meaning, Outcome, Request
 
 BLOCK_BYTES: Final = 16 * bounds.KB
 """The body of a stream is passed on in blocks of at least this size, even if a node sends single bytes."""
@@ -41,9 +38,9 @@ class Opened:
     response: httpx.Response
     redirected: bool
     body: bytes | None = None
-    """The body, if it has been read after all, because it told whether to log in."""
-    of_login: bool = False
-    """Whether this is a failed login's answer. The request itself was refused before."""
+    """Already read, unless the status is 200."""
+    outcome: Outcome | None = None
+    """Set when a failed login stands for the response."""
 
 
 def compression_of(headers: Mapping[str, str]) -> str:
@@ -60,9 +57,8 @@ class Exchange:
 
     def __init__(
         self,
-        system: System,
+        access: Access,
         api_key: str,
-        account: Account | None,
         nodes: Sequence[str],
         *,
         timeout_s: float,
@@ -77,9 +73,8 @@ class Exchange:
         """The configured nodes: redirects may lead only to them."""
         self.others: Mapping[str, str] = NO_OTHERS
         """Which of them other names mean (`confman_tui.clients.node_names`)."""
-        self._system = system
-        self.account = account
-        self._headers = system.headers(api_key)
+        self.credentials = Credentials(access, api_key)
+        self._tls = tls
         self._login = asyncio.Lock()
         self._timeout_s = timeout_s
         self._connect_s = connect_s
@@ -118,7 +113,7 @@ class Exchange:
         sent = len(request.body or b"")
         turn = nullcontext() if bulk else self._turns
         async with turn, asyncio.timeout(self._connect_s + self._timeout_s + bounds.time_for(sent + limit)):
-            opened = await self._open(node, request, light=bulk and limit <= MOST_BYTES)
+            opened = await self._open(node, request, limit, self._light if bulk and limit <= MOST_BYTES else None)
             return await self._whole(opened, limit)
 
     @asynccontextmanager
@@ -132,100 +127,97 @@ class Exchange:
         """
         async with self._turns:
             async with asyncio.timeout(self._connect_s + self._timeout_s):
-                opened = await self._open(node, request)
+                opened = await self._open(node, request, bounds.PROBLEM_BYTES)
             try:
                 async with aclosing(self._blocks(opened, limit)) as blocks:
                     yield opened, blocks
             finally:
                 await opened.response.aclose()
 
+    @asynccontextmanager
+    async def follow(
+        self, node: str, request: Request, limit: int
+    ) -> AsyncGenerator[tuple[Opened, AsyncGenerator[bytes]]]:
+        """Like `stream`, for an endless response: its lines, of up to ``limit`` bytes each. It has a connection of its
+        own, and no deadline once it has begun."""
+        async with httpx.AsyncHTTPTransport(verify=self._tls, trust_env=False) as transport:
+            async with asyncio.timeout(self._connect_s + self._timeout_s):
+                opened = await self._open(node, request, bounds.PROBLEM_BYTES, transport)
+            async with aclosing(opened.response), aclosing(_lines(opened, limit)) as lines:
+                yield opened, lines
+
     async def read_problem(self, opened: Opened) -> Answer:
-        """Read an opened answer completely, within the bound of a problem. Raises as `send` does."""
-        async with asyncio.timeout(self._timeout_s):
-            return await self._whole(opened, bounds.PROBLEM_BYTES)
+        """The complete response, for a status other than 200."""
+        return await self._whole(opened, bounds.PROBLEM_BYTES)
 
     async def _whole(self, opened: Opened, limit: int) -> Answer:
         status, body = opened.response.status_code, opened.body
         if body is None:
             body = await self._read(opened, limit)
-        outcome = self._system.outcome(status, body)
-        if opened.of_login:
-            outcome = outcome._replace(not_done=True)
+        outcome = opened.outcome or self.credentials.system.outcome(status, body)
         return Answer(opened.node, status, body, opened.redirected, outcome)
 
-    async def _open(self, node: str, request: Request, *, light: bool = False) -> Opened:
-        """Send a request, once more if it is redirected to a configured node, and once more after a login.
+    async def _open(
+        self, node: str, request: Request, limit: int, transport: httpx.AsyncBaseTransport | None = None
+    ) -> Opened:
+        """Send a request as often as the policy says. ``limit`` bounds the body of any response but a 200.
 
         Raises:
-            RedirectedAgainError: the node that it was redirected to redirects, too.
-            RedirectedAwayError: any other redirect.
-            NotConfmanError: an answer that is compressed.
+            RedirectedAgainError, RedirectedAwayError: see `Step`.
+            NotConfmanError: a compressed response.
         """
-        redirected, may_log_in = False, self.account is not None
+        call = Call(node, self.credentials, lambda location, at: target_of(location, at, self.nodes, self.others))
         while True:
-            headers = self._headers
-            response = await self._send(node, request, light=light)
-            opened = Opened(node, response, redirected)
-            try:
-                if compression := compression_of(response.headers):
-                    raise NotConfmanError(f"{node} sent an unrequested compressed response ({compression})")
-                if response.status_code not in FOLLOWED and response.status_code not in OTHERS:
-                    if not may_log_in or response.status_code == 200:
-                        return opened
-                    body = await self._read(opened, bounds.PROBLEM_BYTES)
-                    if self._system.outcome(response.status_code, body).meaning not in UNKNOWN_CLIENT:
-                        return Opened(node, response, redirected, body)
-                    may_log_in = False
-                    if (refused := await self._log_in(node, headers)) is not None:
-                        return refused
-                    continue
-                location = response.headers.get("location", "")
-                followed = response.status_code in FOLLOWED
-                target = target_of(location, node, self.nodes, self.others) if followed else None
-                # An elected node that does not serve yet redirects to itself, and would do so again.
-                if redirected or target == node:
+            node, sent = call.node, self.credentials.headers
+            response = await self._send(node, request, sent, transport)
+            opened = Opened(node, response, call.redirected)
+            if response.status_code == 200:
+                return opened
+            body, location = await self._read(opened, limit), response.headers.get("location", "")
+            match call.step(sent, response.status_code, location, body):
+                case Step.FINISH:
+                    return Opened(node, response, call.redirected, body)
+                case Step.REDIRECTED_AGAIN:
                     raise redirected_again(node, location)
-                if target is None:
+                case Step.REDIRECTED_AWAY:
                     raise redirected_away(node, response.status_code, location)
-                # read to the end, so that the connection can be reused
-                await self._read(opened, bounds.PROBLEM_BYTES)
-            except BaseException:
-                await response.aclose()
-                raise
-            node, redirected = target, True
+                case Step.LOG_IN:
+                    if refusal := await self._log_in(node, sent):
+                        status, body, outcome = refusal
+                        return Opened(node, httpx.Response(status), call.redirected, body, outcome)
 
-    async def headers_instead_of(self, refused: Mapping[str, str], node: str) -> Mapping[str, str]:
-        """Headers with the key or a token, for a request that others send. If these very ones were ``refused``, it
-        logs in again. Raises as `send` does."""
-        if refused == self._headers:
+    async def headers_instead_of(self, refused: Mapping[str, str], node: str, meaning: Meaning) -> Mapping[str, str]:
+        """Headers with the key or a token, for a poll whose own were ``refused`` with this meaning. Raises as `send`
+        does."""
+        if self.credentials.needs_login(refused, meaning):
             async with asyncio.timeout(self._connect_s + self._timeout_s):
-                await self._log_in(node, self._headers)
-        return self._headers
+                await self._log_in(node, refused)
+        return self.credentials.headers
 
-    async def _send(self, node: str, request: Request, *, light: bool = False) -> httpx.Response:
-        headers = {**self._headers, **request.headers}
+    async def _send(
+        self, node: str, request: Request, identity: Mapping[str, str], transport: httpx.AsyncBaseTransport | None
+    ) -> httpx.Response:
+        headers = {**identity, **request.headers}
         built = self._http.build_request(request.method, node + request.path, content=request.body, headers=headers)
-        return await (self._light.handle_async_request(built) if light else self._http.send(built, stream=True))
+        if transport is None:
+            response = await self._http.send(built, stream=True)
+        else:
+            built.extensions = {**built.extensions, "timeout": {"connect": self._connect_s}}
+            response = await transport.handle_async_request(built)
+        if compression := compression_of(response.headers):
+            await response.aclose()
+            raise NotConfmanError(f"{node} sent an unrequested compressed response ({compression})")
+        return response
 
-    async def _log_in(self, node: str, headers: Mapping[str, str]) -> Opened | None:
-        """Get a new token, unless another request has got one since these headers were sent. The answer if that
-        fails."""
+    async def _log_in(self, node: str, sent: Mapping[str, str]) -> Refusal | None:
         async with self._login:
-            if headers is not self._headers or self.account is None:
-                return None
-            request = self._system.login(self.account)
-            if request is None:
-                return None
-            opened = Opened(node, await self._send(node, request), False)
-            body = await self._read(opened, bounds.PROBLEM_BYTES)
-            if opened.response.status_code != 200:
-                return Opened(node, opened.response, False, body, of_login=True)
-            try:
-                self.account = replace(self.account, token=self._system.token(body))
-                self._headers = self._system.headers(self.account.token)
-            except ValueError:
-                raise NotConfmanError(f"{node} answers a login without a token") from None
-            return None
+            login = self.credentials.plan_login(sent)
+            if not isinstance(login, Login):
+                return login
+            await asyncio.sleep(login.delay_s)
+            response = await self._send(node, login.request, self.credentials.anonymous, None)
+            body = await self._read(Opened(node, response, False), bounds.PROBLEM_BYTES)
+            return self.credentials.finish_login(response.status_code, body)
 
     async def _read(self, opened: Opened, limit: int) -> bytes:
         """The whole body. Raises OversizedError."""
@@ -268,6 +260,22 @@ class Exchange:
                     block.clear()
         if block:
             yield bytes(block)
+
+
+async def _lines(opened: Opened, limit: int) -> AsyncGenerator[bytes]:
+    """The lines of a body, each as soon as it is complete. Raises OversizedError."""
+    pending = bytearray()
+    async with aclosing(cast(AsyncGenerator[bytes, None], opened.response.aiter_raw())) as chunks:
+        async for chunk in chunks:
+            pending += chunk
+            if b"\n" in chunk:
+                *lines, pending = pending.split(b"\n")
+                for line in filter(None, lines):
+                    yield bytes(line)
+            if len(pending) > limit:
+                raise oversized(opened.node, limit)
+    if pending:
+        yield bytes(pending)
 
 
 def oversized(node: str, limit: int) -> OversizedError:

@@ -31,7 +31,7 @@ from confman_tui.core.clock import now as program_clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.values import size_words
 from confman_tui.systems import CONFMAN
-from confman_tui.systems.interface import UNKNOWN_CLIENT, Request, StatusError, StatusReader, System
+from confman_tui.systems.interface import UNKNOWN_CLIENT, Meaning, Request, StatusError, StatusReader, System
 
 HANDSHAKES = 3
 """Round trips that a new connection takes at most: one for TCP, two for TLS."""
@@ -41,7 +41,7 @@ work for the others."""
 IDENTIFY_EVERY_S = 2.0
 """Least seconds between two logins for the polls of one node: a wrong password must not keep the cluster busy."""
 
-Identify = Callable[[Mapping[str, str], str], Awaitable[Mapping[str, str]]]
+Identify = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, str]]]
 """See `confman_tui.clients.exchange.Exchange.headers_instead_of`."""
 
 
@@ -183,7 +183,8 @@ class _NodePoller:
         wanted = poll.kind is PollKind.WRONG and self._system.outcome(status, body).meaning in UNKNOWN_CLIENT
         if wanted and self._identify is not None and sent >= self._identified + IDENTIFY_EVERY_S:
             with contextlib.suppress(httpx.HTTPError, TimeoutError, ClusterError):
-                self._ask_with(await self._identify(self._identity, self._node))
+                meaning = self._system.outcome(status, body).meaning
+                self._ask_with(await self._identify(self._identity, self._node, meaning))
             self._identified = self._clock()
             return await self.poll()
         return poll if requests == 1 else replace(poll, requests=requests)

@@ -14,15 +14,17 @@ from math import inf
 from pathlib import Path
 from typing import Any
 
+from gevent.lock import BoundedSemaphore
+
 from confman_tui.clients.addresses import normalise
 from confman_tui.clients.bounds import entry_bytes
 from confman_tui.clients.node_names import full_name, short_names
+from confman_tui.clients.policy import Credentials
 from confman_tui.clients.redirects import target_of
 from confman_tui.clients.tls import make_context
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.history.write_outcome import WriteObserver
-from confman_tui.load.credentials import Credentials
 from confman_tui.load.entries import WriteMaker, reads_of
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import Schedule
@@ -58,6 +60,7 @@ class RunContext:
         self.observer = observer
         self.stock = stock
         self.credentials = Credentials(plan.access, plan.api_key)
+        self.login_lock = BoundedSemaphore()
         self._ssl_context: Any = None
         self.read_route = ROUTES[Reads.LEADER if plan.target is Target.LEADER else plan.reads]
         self.write_route = ROUTES[plan.writes_to]

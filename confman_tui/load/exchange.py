@@ -1,26 +1,26 @@
-"""One request of a user, from the first byte to its judgement, even if it is sent twice on the way.
-
-Redirects are followed here, since each carries the API key: a 307 or 308 once, to a configured node, with method, body
-and headers as they were (`confman_tui.clients.redirects`). A request whose token has expired is repeated with a new
-one. A 200 counts only when it is what was asked for.
-"""
+"""Sends a user's requests on gevent, by the rules of `confman_tui.clients.policy`."""
 
 from __future__ import annotations
 
-from time import perf_counter
-from typing import Protocol
+from collections.abc import Callable, Mapping
+from time import perf_counter, time
+from typing import NamedTuple, Protocol
 
-from confman_tui.clients.redirects import FOLLOWED, OTHERS
+import gevent
+
+from confman_tui.clients.policy import Call, Login, Refusal, Step
 from confman_tui.load import causes
 from confman_tui.load.causes import RequestFailure
+from confman_tui.load.connection import ClientOptions
 from confman_tui.load.context import RunContext
 from confman_tui.load.http_client import Answer, Client
+from confman_tui.load.response import Response
 from confman_tui.load.run_model import Cause
-from confman_tui.systems.interface import UNKNOWN_CLIENT, Meaning, Request
+from confman_tui.systems.interface import Request
 
 
 class Asked(Protocol):
-    """What a request asks for: an entry to read, or a write."""
+    """An operation as the system encodes it."""
 
     @property
     def request(self) -> Request:
@@ -30,61 +30,92 @@ class Asked(Protocol):
         """Whether the body of a 200 is what was asked for."""
 
 
-class Exchange:
-    """Sends one user's requests, one at a time. What it says of a request is set anew with each."""
+class Redirect(NamedTuple):
+    """The redirect that a request followed."""
 
-    def __init__(self, shared: RunContext) -> None:
+    node: str
+    """Where it led."""
+    took_us: int
+    start_time: float
+    """Of the request, in seconds since the epoch."""
+    url: str
+    """Where the request was sent first."""
+
+
+class Exchange:
+    """Sends one user's requests, one at a time. Its attributes describe the latest one."""
+
+    response: Response
+    asked: Asked
+
+    def __init__(
+        self, shared: RunContext, options: ClientOptions, accepts: Callable[[bytes], bool] | None = None
+    ) -> None:
+        """``accepts`` checks the body of each 200 instead of `Asked.is_in`."""
         self._shared = shared
-        self._client = Client(shared.most_bytes, shared.plan.request_timeout_s, shared.ssl_context)
+        self._credentials = shared.credentials
+        self._timeout_s = options.timeout_s
+        self._accepts = accepts
+        self._client = Client(options)
         self.close = self._client.close
+        self._answer: Answer | None = None
         self.node = ""
         """Base URL of the node that the request was sent to last."""
+        self.redirect: Redirect | None = None
         self.redirect_us: int | None = None
         """How long it took until the request was redirected; None when it was not."""
         self.body_bytes = 0
-        """Of the answer."""
+        """Of the response."""
 
     def send(self, node: str, asked: Asked) -> RequestFailure | None:
         """Send a request to a node; how it failed, None if it did not."""
-        begun = perf_counter()
-        self.node, self.redirect_us, self.body_bytes = node, None, 0
+        self.node, self.asked, self.redirect, self.redirect_us = node, asked, None, None
         try:
-            return self._judged(asked, begun)
+            failure = self._invoke(asked)
         except Exception as error:
-            return causes.of_error(error)
+            failure = causes.of_error(error)
+        finally:
+            answer = self._answer
+            self.body_bytes = 0 if answer is None else len(answer.content)
+            self.response = Response(self.node, asked.request, self._credentials.headers, answer)
+        self.response.error = failure
+        return failure
 
-    def _judged(self, asked: Asked, begun: float) -> RequestFailure | None:
-        shared, credentials = self._shared, self._shared.credentials
-        may_log_in = credentials.account is not None
-        deadline = begun + shared.plan.request_timeout_s
-
-        def ask(request: Request) -> Answer:
-            return self._client.ask(self.node, request, credentials.lines(request.headers), deadline)
-
+    def _invoke(self, asked: Asked) -> RequestFailure | None:
+        shared, credentials, begun = self._shared, self._credentials, perf_counter()
+        deadline = begun + self._timeout_s
+        call = None
         while True:
-            secret = credentials.secret
-            answer = ask(asked.request)
-            status, body = answer.get_code(), answer.content
-            self.body_bytes = len(body)
-            if answer.header("content-encoding") not in ("", "identity"):
+            sent, self._answer = credentials.headers, None
+            answer = self._answer = self._client.ask(self.node, asked.request, sent, deadline)
+            status, body = answer.status_code, answer.content
+            if answer.fields.get(b"content-encoding") not in (None, b"", b"identity"):
                 return RequestFailure(Cause.WRONG_ANSWER, "compressed, which was not asked for")
             if status == 200:
-                return None if asked.is_in(body) else RequestFailure(Cause.WRONG_ANSWER)
-            if status in FOLLOWED and self.redirect_us is not None:
-                return RequestFailure(Cause.REDIRECTED_AGAIN)
-            if status in FOLLOWED or status in OTHERS:
-                target = shared.target_of(answer.header("location"), self.node) if status in FOLLOWED else None
-                if target is None:
-                    return causes.of_redirect(status, answer.header("location"))
-                self.redirect_us = int((perf_counter() - begun) * 1_000_000)
-                self.node = target
-                continue
-            outcome = credentials.system.outcome(status, body)
-            if may_log_in and outcome.meaning in ((Meaning.LOGIN,) if secret else UNKNOWN_CLIENT):
-                may_log_in = False
-                refused = credentials.renew(secret, ask)
-                if refused is None:
-                    continue
-                status, outcome = refused.status_code, credentials.system.outcome(refused.status_code, refused.content)
-                outcome = outcome._replace(not_done=True)
-            return causes.of_outcome(status, outcome, shared.short_name(self.node))
+                return None if (self._accepts or asked.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
+            call = call or Call(self.node, credentials, shared.target_of)
+            location = answer.header(b"location")
+            match call.step(sent, status, location, body):
+                case Step.FOLLOW:
+                    took_s, url = perf_counter() - begun, self.node + asked.request.path
+                    self.node, self.redirect_us = call.node, int(took_s * 1_000_000)
+                    self.redirect = Redirect(call.node, self.redirect_us, time() - took_s, url)
+                case Step.LOG_IN:
+                    if refusal := self._log_in(sent, deadline):
+                        return causes.of_outcome(refusal.status, refusal.outcome, shared.short_name(self.node))
+                case Step.REDIRECTED_AGAIN:
+                    return RequestFailure(Cause.REDIRECTED_AGAIN)
+                case Step.REDIRECTED_AWAY:
+                    return causes.of_redirect(status, location)
+                case Step.FINISH:
+                    outcome = credentials.system.outcome(status, body)
+                    return causes.of_outcome(status, outcome, shared.short_name(self.node))
+
+    def _log_in(self, sent: Mapping[str, str], deadline: float) -> Refusal | None:
+        with gevent.Timeout(max(0.0, deadline - perf_counter()), TimeoutError), self._shared.login_lock:
+            login = self._credentials.plan_login(sent)
+            if not isinstance(login, Login):
+                return login
+            gevent.sleep(login.delay_s)
+            answer = self._client.ask(self.node, login.request, self._credentials.anonymous, deadline)
+            return self._credentials.finish_login(answer.status_code, answer.content)

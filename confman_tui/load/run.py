@@ -17,7 +17,7 @@ from confman_tui.cluster.watch_mode import late_write_s
 from confman_tui.core.clock import now
 from confman_tui.history.write_outcome import WriteObserver
 from confman_tui.load import context, users
-from confman_tui.load.http_client import CONNECTION_TIMEOUT_S
+from confman_tui.load.connection import CONNECTION_TIMEOUT_S
 from confman_tui.load.locust_csv import CsvFiles
 from confman_tui.load.recorder import Recorder
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample

@@ -34,16 +34,22 @@ from confman_tui.core.errors import EXIT_USAGE, UsageError
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load import context, locust_hacks
 from confman_tui.load.causes import RequestFailure, of_error
+from confman_tui.load.connection import CONNECTION_TIMEOUT_S
 from confman_tui.load.context import RunContext
 from confman_tui.load.entries import Write
-from confman_tui.load.exchange import Exchange
+from confman_tui.load.exchange import Exchange, Redirect
 from confman_tui.load.run_model import CAUSE_WORDS, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Route
+from confman_tui.load.user_options import apply_plan, client_options
+from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 from confman_tui.systems.interface import Read
 
 READ_NAME = "/config/[key] GET"
 WRITE_NAME = "/config/[key] PUT"
+NETWORK_TIMEOUT_S = REQUEST_TIMEOUT_S
+MAX_REDIRECTS = 2
+"""For subclasses that let Locust's own client follow redirects."""
 PAUSE_S = (0.1, 0.25)
 """Least and most seconds between a failed request and the user's next one."""
 _STEP_S = 0.02
@@ -62,6 +68,8 @@ class ConfmanUser(FastHttpUser):
 
     abstract = True
     host = "http://127.0.0.1:6100"
+    connection_timeout = CONNECTION_TIMEOUT_S
+    network_timeout = NETWORK_TIMEOUT_S
     # Locust's own client is left to the tasks of subclasses: it takes no key elsewhere, and checks certificates
     max_redirects = 0
     insecure = False
@@ -74,17 +82,35 @@ class ConfmanUser(FastHttpUser):
         shared = context.context_of(environment)
         if shared is None:
             raise UsageError("The users have no context: neither a run of this program nor BENCH_ variables.")
-        self.insecure = shared.plan.tls.insecure
-        self.ssl_context_factory = shared.ssl_context
+        apply_plan(self, shared)
         super().__init__(environment)
         self.shared: RunContext = shared
         self.number = shared.enrol()
-        self._exchange = Exchange(shared)
+        self._exchange = Exchange(shared, client_options(self, shared), self.is_answered_by)
+        # For subclasses: the current request, or the latest one.
+        self.node = ""
+        """Base URL that it was sent to first."""
+        self.write: Write | None = None
+        """While a write is in flight."""
+        self.begun = 0.0
+        """On the clock `time.perf_counter`."""
+        self.failure: RequestFailure | None = None
+        self.due = self.late_s = 0.0
+        """Open loop: when it was due, and how much later it began."""
         self._waiter: Any = None
         """Open loop: this user's place in the queue while it waits."""
         plan = shared.plan
         self._share = self.write_share if shared.stock else plan.write_share
         self._wait = self.pause_between_s if shared.stock else plan.wait_s
+
+    @property
+    def redirect(self) -> Redirect | None:
+        """The redirect that the latest request followed."""
+        return self._exchange.redirect
+
+    def is_answered_by(self, body: bytes | None) -> bool:
+        """Whether the body of a 200 is what the current request asked for. Subclasses may check more."""
+        return self._exchange.asked.is_in(body)
 
     def wait_time(self) -> float:
         """Seconds until the next request."""
@@ -109,6 +135,7 @@ class ConfmanUser(FastHttpUser):
     def on_stop(self) -> None:
         """Close the connections: Locust leaves them to the garbage collector."""
         self._exchange.close()
+        self.client.client.close()
 
     @task
     def one_request(self) -> None:
@@ -128,11 +155,12 @@ class ConfmanUser(FastHttpUser):
         shared.in_flight[self.number] = started
         late_s = schedule.began(due, started) if schedule is not None and due is not None else None
         if isinstance(asked, Write):
-            asked.started = started
+            self.write, asked.started = asked, started
             if shared.observer is not None:
                 shared.observer.started(started)
         event = {"start_time": time.time(), "node": node, "late_us": None if late_s is None else int(late_s * 1e6)}
-        begun = time.perf_counter()
+        self.node, self.due, self.late_s = node, due or 0.0, late_s or 0.0
+        self.begun = begun = time.perf_counter()
         try:
             failure = self._exchange.send(node, asked)
         except BaseException as error:
@@ -157,6 +185,7 @@ class ConfmanUser(FastHttpUser):
         took_s = time.perf_counter() - begun
         shared, exchange, ended = self.shared, self._exchange, now()
         del shared.in_flight[self.number]
+        self.failure, self.write = failure, None
         if failure is not None:
             if failure.cause in _OF_SERVERS and not shared.bounded(failure.text):
                 failure.text = f"{CAUSE_WORDS[failure.cause]}: further texts"
@@ -168,12 +197,12 @@ class ConfmanUser(FastHttpUser):
             shared.observer.ended(
                 *(asked.namespace, asked.key, asked.digest, asked.started, ended, exchange.node, outcome, due)
             )
-        self.environment.events.request.fire(
+        self.client.request_event.fire(
             request_type="PUT" if writes else "GET",
             name=WRITE_NAME if writes else READ_NAME,
             response_time=took_s * 1000,
             response_length=exchange.body_bytes,
-            response=None,
+            response=exchange.response,
             context=self.context(),
             exception=failure,
             url=event["node"] + asked.request.path,

@@ -8,11 +8,10 @@ import gevent
 import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.credentials import Credentials
+from confman_tui.load.connection import ClientOptions
 from confman_tui.load.http_client import Client
 from confman_tui.load.run_model import Cause
 from confman_tui.settings.scenarios import Target
-from confman_tui.systems import CONFMANS_ACCESS
 from confman_tui.systems.interface import Request
 from tests.support.hostile_servers import HostileServer, http
 from tests.support.load_runs import Book, plan, run, run_until_written
@@ -23,13 +22,13 @@ READ = Request("GET", "/api/v1/namespaces/a/config/b")
 
 @pytest.fixture
 def client():
-    client = Client(1000, DEADLINE_S, lambda: None)
+    client = Client(ClientOptions(1000, DEADLINE_S, lambda: None))
     yield client
     client.close()
 
 
 def ask(client, node, request=READ):
-    return client.ask(node, request, b"", perf_counter() + DEADLINE_S)
+    return client.ask(node, request, {}, perf_counter() + DEADLINE_S)
 
 
 @pytest.mark.parametrize("mode", ["close", "reset", "cut"])
@@ -122,16 +121,16 @@ def test_an_answer_that_comes_before_the_request_is_whole_is_read(client):
         refused.result(DEADLINE_S)
 
 
-def test_a_header_cannot_hold_another():
+def test_a_header_cannot_hold_another(client, server):
     with pytest.raises(ValueError, match="line break"):
-        Credentials(CONFMANS_ACCESS, "a\r\nX-Other: b").lines({})
+        ask(client, server.url, READ._replace(headers={"X-Key": "a\r\nX-Other: b"}))
 
 
 @pytest.mark.parametrize(("host", "threads"), [("127.0.0.1", 0), ("localhost", 1)])
 def test_only_names_go_to_the_resolvers_threads(client, server, host, threads):
     def started():
         try:
-            assert ask(client, server.url.replace("127.0.0.1", host)).whole
+            assert ask(client, server.url.replace("127.0.0.1", host)).status_code
             return gevent.get_hub().threadpool.size
         finally:
             client.close()

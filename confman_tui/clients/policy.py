@@ -1,0 +1,162 @@
+"""When a request is sent again: the rules for redirects and logins, for every client and protocol. No I/O.
+
+A request is sent again only after a response which proves that it was not applied:
+
+- once after a 307 or 308, to the configured node that it names (`confman_tui.clients.redirects`);
+- once after its token was missing or had expired, with a new one.
+
+It is never sent again after a timeout or a broken connection. That is left to callers whose requests are idempotent
+(`confman_tui.clients.leader_requests`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from enum import Enum, auto
+from math import inf
+from typing import Final, NamedTuple
+
+from confman_tui.clients.redirects import FOLLOWED, OTHERS
+from confman_tui.core.clock import now
+from confman_tui.systems import SYSTEMS
+from confman_tui.systems.interface import Access, Meaning, Outcome, Request
+
+LOGIN_INTERVAL_S: Final = 0.25
+"""Minimum time between two logins of one client. On etcd each is a password hash and a Raft write."""
+FIRST_BACKOFF_S: Final = 1.0
+MAX_BACKOFF_S: Final = 60.0
+"""After a futile login there is no other for a time that doubles between these two."""
+_TRANSIENT: Final = (Meaning.NO_LEADER, Meaning.NOT_REPLICATED, Meaning.BUSY)
+
+
+class Step(Enum):
+    """What a client does after a response."""
+
+    FINISH = auto()
+    """This response is the result."""
+    FOLLOW = auto()
+    """Send the request to `Call.node`."""
+    LOG_IN = auto()
+    """Renew the token (`Credentials.plan_login`), then send the request again."""
+    REDIRECTED_AGAIN = auto()
+    """Fail: a second redirect, or one from a node to itself, which is elected but does not serve yet."""
+    REDIRECTED_AWAY = auto()
+    """Fail: a redirect to no configured node, or one that would turn a write into a read."""
+
+
+class Refusal(NamedTuple):
+    """Why there is no usable token. It becomes the result of each request that needed one."""
+
+    status: int
+    body: bytes
+    outcome: Outcome
+
+
+class Login(NamedTuple):
+    """A login to send, with `Credentials.anonymous` headers: some etcd versions refuse one with an expired token."""
+
+    request: Request
+    delay_s: float
+    """How long to wait first."""
+
+
+class Credentials:
+    """The API key or the current token, shared by all requests of a client. The client sends one login at a time."""
+
+    def __init__(self, access: Access, api_key: str, clock: Callable[[], float] = now) -> None:
+        """``api_key`` is ignored for systems that have none."""
+        self.system = SYSTEMS[access.system]
+        self.account = access.account
+        """With the latest token."""
+        token = self.account.token if self.account else ""
+        self.headers: Mapping[str, str] = self.system.headers(api_key if self.system.facts.takes_key else token)
+        """Of every request. Each login replaces the object."""
+        self.anonymous: Mapping[str, str] = self.system.headers("")
+        self._clock = clock
+        self._last_login = -inf
+        self._refusal: Refusal | None = None
+        self._refused_until = -inf
+        self._backoff_s = FIRST_BACKOFF_S
+
+    def needs_login(self, sent: Mapping[str, str], meaning: Meaning) -> bool:
+        """Whether a new token can help a request that was ``sent`` with these headers. It adds no permissions."""
+        return self.account is not None and (
+            meaning is Meaning.LOGIN or (meaning is Meaning.FORBIDDEN and sent == self.anonymous)
+        )
+
+    def plan_login(self, sent: Mapping[str, str]) -> Login | Refusal | None:
+        """How to replace the headers that were ``sent``. None: another request has done so meanwhile."""
+        request = self.system.login(self.account) if self.account is not None and sent == self.headers else None
+        if request is None:
+            return None
+        at = self._clock()
+        if at < self._refused_until:
+            return self._refusal
+        # min: a login that was cancelled during its delay must not postpone the next one further
+        self._last_login = max(at, min(at, self._last_login) + LOGIN_INTERVAL_S)
+        return Login(request, self._last_login - at)
+
+    def finish_login(self, status: int, body: bytes) -> Refusal | None:
+        """Take the token from the response to a login, or return why there is none."""
+        assert self.account is not None
+        if status != 200:
+            return self.back_off(status, body, self.system.outcome(status, body))
+        try:
+            self.account = replace(self.account, token=self.system.token(body))
+        except ValueError:
+            # without the body, which may hold a secret in an unexpected form
+            return self.back_off(502, b"", Outcome(Meaning.REJECTED, True, "the response to a login has no token"))
+        self.headers = self.system.headers(self.account.token)
+        return None
+
+    def back_off(self, status: int, body: bytes, outcome: Outcome) -> Refusal:
+        """Pause logins because of this response."""
+        at = self._clock()
+        self._refusal = Refusal(status, body, outcome._replace(not_done=True))
+        if outcome.meaning in _TRANSIENT:
+            # a longer pause would outlast the election, and be measured as downtime
+            self._refused_until = at + LOGIN_INTERVAL_S
+        elif at >= self._refused_until:
+            if at > self._refused_until + MAX_BACKOFF_S:
+                self._backoff_s = FIRST_BACKOFF_S
+            self._refused_until = at + self._backoff_s
+            self._backoff_s = min(2 * self._backoff_s, MAX_BACKOFF_S)
+        return self._refusal
+
+
+class Call:
+    """Decides the steps of one request. A 200 always finishes it."""
+
+    __slots__ = ("_credentials", "_logged_in", "_target_of", "node", "redirected")
+
+    def __init__(self, node: str, credentials: Credentials, target_of: Callable[[str, str], str | None]) -> None:
+        """``target_of`` maps a ``Location`` and the node that sent it to a configured node."""
+        self.node = node
+        """Where the request goes next."""
+        self.redirected = False
+        self._credentials = credentials
+        self._target_of = target_of
+        self._logged_in = False
+
+    def step(self, sent: Mapping[str, str], status: int, location: str, body: bytes) -> Step:
+        """What follows this response to the request, which was ``sent`` with these `Credentials.headers`."""
+        if status in OTHERS:
+            return Step.REDIRECTED_AWAY
+        if status in FOLLOWED:
+            target = self._target_of(location, self.node)
+            if self.redirected or target == self.node:
+                return Step.REDIRECTED_AGAIN
+            if target is None:
+                return Step.REDIRECTED_AWAY
+            self.node, self.redirected = target, True
+            return Step.FOLLOW
+        credentials = self._credentials
+        outcome = credentials.system.outcome(status, body)
+        if not credentials.needs_login(sent, outcome.meaning):
+            return Step.FINISH
+        if self._logged_in:
+            credentials.back_off(status, body, outcome)
+            return Step.FINISH
+        self._logged_in = True
+        return Step.LOG_IN

@@ -1,0 +1,141 @@
+"""A user's persistent socket to one node, for HTTP/1.1 and gRPC alike.
+
+Written for geventhttpclient 2.6, whose pool is extended through methods that it calls private.
+"""
+
+from __future__ import annotations
+
+import select
+import socket
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from time import perf_counter
+from typing import Any
+from urllib.parse import urlsplit
+
+import gevent
+import gevent.resolver.thread
+import gevent.threadpool  # both now: gevent would import them within the first request to a name
+from gevent.monkey import get_original
+from gevent.socket import wait
+from geventhttpclient.connectionpool import ConnectionPool
+
+CONNECTION_TIMEOUT_S = 1.0
+_RECEIVE_BYTES = 64 * 1024
+_poll = get_original("select", "poll")
+"""The standard library's, also under stock Locust, where gevent's would let other users run."""
+_getaddrinfo = get_original("socket", "getaddrinfo")
+_READABLE = select.POLLIN | select.POLLPRI | select.POLLHUP | select.POLLERR
+
+
+@dataclass(frozen=True, slots=True)
+class ClientOptions:
+    """How one user talks to the nodes."""
+
+    most_bytes: int
+    """Size limit of a response body."""
+    timeout_s: float
+    """Time limit of a request."""
+    tls: Callable[[], Any]
+    """Returns the context for nodes with TLS."""
+    connect_s: float = CONNECTION_TIMEOUT_S
+    headers: Mapping[str, str] = field(default_factory=dict)
+    """Added to every request."""
+    proxy: tuple[str, int] | None = None
+
+
+class _Pool(ConnectionPool):
+    """Opens sockets. Of a name's addresses, the one that answered last is tried first: its error is then the one that
+    is raised, and not that of an address where the node never listened."""
+
+    tls: Any = None
+    """The context of connections under TLS."""
+    tunnel = False
+    _answered: Any = None
+
+    def _resolve(self) -> list[Any]:
+        host, port = self._connection_host, self._connection_port
+        try:
+            # gevent would hand even an address to a thread, which adds milliseconds to the request
+            return list(_getaddrinfo(host.encode(), port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST))
+        except socket.gaierror:
+            return sorted(super()._resolve(), key=lambda info: bool(info[-1] != self._answered))
+
+    def _connect_socket(self, sock: Any, address: Any) -> Any:
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        sock.connect(address)
+        self._answered = address
+        if self.tunnel:
+            self._setup_proxy(sock)
+        return sock if self.tls is None else self.tls.wrap_socket(sock, server_hostname=self._request_host)
+
+
+class Connection:
+    """Can be opened again after it was closed. Deadlines are on the clock `time.perf_counter`."""
+
+    def __init__(self, node: str, options: ClientOptions) -> None:
+        parts = urlsplit(node)
+        self.secure = parts.scheme == "https"
+        address = parts.hostname or "", parts.port or (443 if self.secure else 80)
+        self._pool = _Pool(
+            *(options.proxy or address),
+            *address,
+            size=1,
+            connection_timeout=options.connect_s,
+            network_timeout=options.timeout_s,
+        )
+        if self.secure:
+            self._pool.tls, self._pool.tunnel = options.tls(), options.proxy is not None
+        self.host = parts.netloc.rpartition("@")[2]
+        """As requests name it."""
+        self.socket: Any = None
+        self._poll = _poll()
+        self._arrived: Any = None
+        """gevent's watcher for bytes from the node."""
+
+    def open(self) -> None:
+        """Connect anew. Raises OSError."""
+        self.close()
+        sock = self.socket = self._pool.get_socket()
+        self._poll = _poll()  # not `select`, which refuses file descriptors above 1,023
+        self._poll.register(sock.fileno(), _READABLE)
+        self._arrived = gevent.get_hub().loop.io(sock.fileno(), 1)
+
+    def is_readable(self) -> bool:
+        """Whether the node has sent something, or closed the connection."""
+        return bool(self._poll.poll(0))
+
+    def send(self, data: bytes, deadline: float) -> None:
+        """Send all of it, unless the node has closed the connection: its response may still be there to read."""
+        sock = self.socket
+        try:
+            sock.settimeout(_time_left(deadline))
+            sent = sock.send(data)
+            if sent < len(data):
+                sock.sendall(memoryview(data)[sent:])
+        except (BrokenPipeError, ConnectionResetError):
+            pass
+
+    def receive(self, deadline: float) -> bytes:
+        """The next bytes; empty at the end of the connection. Raises OSError."""
+        if self.secure:
+            self.socket.settimeout(_time_left(deadline))
+        else:
+            # to try to read first, as gevent's sockets do, costs a system call and an exception more
+            wait(self._arrived, _time_left(deadline), TimeoutError("timed out"))
+        data: bytes = self.socket.recv(_RECEIVE_BYTES)
+        return data
+
+    def close(self) -> None:
+        """Close the socket, if there is one."""
+        sock, self.socket = self.socket, None
+        if sock is not None:
+            self._arrived.close()
+            self._pool.release_socket(sock)
+
+
+def _time_left(deadline: float) -> float:
+    left = deadline - perf_counter()
+    if left <= 0:
+        raise TimeoutError("timed out")
+    return left

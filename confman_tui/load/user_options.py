@@ -1,0 +1,38 @@
+"""Applies the attributes by which a locustfile configures a `FastHttpUser` to our own client."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import cache
+from typing import Any
+
+from gevent.ssl import SSLContext
+
+from confman_tui.clients.tls import TlsOptions, make_context
+from confman_tui.load.connection import ClientOptions
+from confman_tui.load.context import RunContext
+
+
+def apply_plan(user: Any, shared: RunContext) -> None:
+    """Set a user's timeout and TLS context, unless its locustfile has. Call it before Locust makes its client."""
+    if not shared.stock:
+        user.network_timeout, user.insecure = shared.plan.request_timeout_s, shared.plan.tls.insecure
+    if user.ssl_context_factory is None:
+        own = user.insecure and shared.stock
+        user.ssl_context_factory = _unverified_context if own else shared.ssl_context
+
+
+def client_options(user: Any, shared: RunContext) -> ClientOptions:
+    """The options according to a user's attributes."""
+    headers = dict(user.default_headers or {})
+    if user.client.auth_header:
+        headers["Authorization"] = user.client.auth_header
+    options = ClientOptions(
+        shared.most_bytes, user.network_timeout, user.ssl_context_factory, user.connection_timeout, headers
+    )
+    return replace(options, proxy=(user.proxy_host, user.proxy_port)) if user.proxy_host else options
+
+
+@cache
+def _unverified_context(cafile: str | None = None) -> Any:
+    return make_context(TlsOptions(insecure=True), SSLContext)

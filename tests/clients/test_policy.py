@@ -1,0 +1,99 @@
+"""The rules for redirects and logins."""
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.clients.api import KeyReadOnlyError, KeyRefusedError
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.policy import LOGIN_INTERVAL_S, Call, Credentials, Login, Step
+from confman_tui.systems.interface import Access, Account, Meaning
+from tests.support.hostile_servers import HostileServer, http
+
+ACCESS = Access("etcd", Account("bench", "secret"))
+
+
+def error(status, message):
+    return status, json.dumps({"code": 2, "message": f"etcdserver: {message}"}).encode()
+
+
+EXPIRED, DENIED = error(401, "invalid auth token"), error(403, "permission denied")
+WRONG_PASSWORD, NO_LEADER = error(400, "authentication failed"), error(503, "no leader")
+TOKEN = 200, b'{"token":"abc.1"}'
+
+
+def logins_in_ten_minutes(response, login_response):
+    """When a client that sends 20 requests a second logs in, if it always gets these responses."""
+    at, logins = 0.0, []
+    credentials = Credentials(ACCESS, "", lambda: at)
+    while at < 600:
+        call = Call("a", credentials, lambda location, node: None)
+        while call.step(credentials.headers, response[0], "", response[1]) is Step.LOG_IN:
+            result = credentials.plan_login(credentials.headers)
+            if isinstance(result, Login):
+                at += result.delay_s
+                logins.append(at)
+                result = credentials.finish_login(*login_response)
+            if result is not None:
+                assert result.outcome.not_done
+                break
+        at += 0.05
+    return logins
+
+
+@pytest.mark.parametrize("login_response", [WRONG_PASSWORD, TOKEN, (200, b"{}")])
+def test_futile_logins_back_off_to_one_a_minute(login_response):
+    logins = logins_in_ten_minutes(EXPIRED, login_response)
+    assert len(logins) == 15
+    assert logins[-1] - logins[-2] == pytest.approx(60, abs=0.1)
+
+
+def test_a_missing_permission_costs_one_login():
+    assert logins_in_ten_minutes(DENIED, TOKEN) == [0]
+
+
+def test_an_outage_does_not_delay_the_login_after_it():
+    logins = logins_in_ten_minutes(EXPIRED, NO_LEADER)
+    assert logins[-1] - logins[-2] == pytest.approx(LOGIN_INTERVAL_S, abs=0.06)
+
+
+def test_requests_that_were_refused_together_share_one_login():
+    credentials = Credentials(ACCESS, "")
+    sent = credentials.headers
+    assert credentials.plan_login(sent).delay_s == 0
+    assert credentials.finish_login(*TOKEN) is None
+    assert credentials.plan_login(sent) is None
+    assert credentials.headers["Authorization"] == credentials.account.token == "abc.1"
+
+
+@pytest.mark.parametrize(
+    ("responses", "steps"),
+    [
+        ([(307, "b"), (503, "")], [Step.FOLLOW, Step.FINISH]),
+        ([(308, "b"), (307, "a")], [Step.FOLLOW, Step.REDIRECTED_AGAIN]),
+        ([(307, "a")], [Step.REDIRECTED_AGAIN]),
+        ([(307, "elsewhere")], [Step.REDIRECTED_AWAY]),
+        ([(302, "b")], [Step.REDIRECTED_AWAY]),
+    ],
+)
+def test_one_redirect_to_a_configured_node_is_followed(responses, steps):
+    call = Call("a", Credentials(Access(), "key"), lambda location, node: location if location in "ab" else None)
+    assert [call.step({}, status, location, b"") for status, location in responses] == steps
+
+
+@pytest.mark.parametrize(
+    ("response", "login_response", "raised", "logins"),
+    [(DENIED, TOKEN, KeyReadOnlyError, 0), (EXPIRED, WRONG_PASSWORD, KeyRefusedError, 1)],
+)
+async def test_neither_requests_nor_polls_log_in_over_and_over(response, login_response, raised, logins, monkeypatch):
+    monkeypatch.setattr("confman_tui.clients.policy.FIRST_BACKOFF_S", 600)
+    access = replace(ACCESS, account=replace(ACCESS.account, token="old.1"))
+    with HostileServer(lambda asked: [http(*(login_response if "auth" in asked.path else response))]) as node:
+        async with ConfmanClient("", access=access) as client:
+            headers = {}
+            for _ in range(10):
+                with pytest.raises(raised):
+                    await client.put_entry(node.url, "bench", "key", "value")
+                headers = await client.headers_instead_of(headers, node.url, Meaning.FORBIDDEN)
+    assert [asked.headers.get("authorization") for asked in node.asked if "auth" in asked.path] == [None] * logins
