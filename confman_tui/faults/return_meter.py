@@ -17,7 +17,7 @@ from confman_tui.cluster.recovery import BEFORE_S, rate_before, span_of
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
 from confman_tui.faults.node_return import NodeReturn
 from confman_tui.faults.throughput_dip import Dip, dip_between
-from confman_tui.history.register import Operation, ReadOutcome, RegisterRead, RegisterWrite
+from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.fault_kinds import HURTING
 
@@ -146,7 +146,7 @@ class ReturnMeter:
     def operation(self, operation: Operation) -> None:
         """A write or read of a register has ended."""
         for opened in self._open:
-            if isinstance(operation, RegisterWrite):
+            if operation.kind is Kind.REGISTER_WRITE:
                 if operation.outcome is WriteOutcome.ACKNOWLEDGED:
                     kept = opened.newest.setdefault(operation.key, deque(maxlen=_KEPT_WRITES))
                     kept.append((operation.end, operation.value))
@@ -154,8 +154,8 @@ class ReturnMeter:
             if operation.node == opened.found.node and not opened.reported:
                 self._on_read(opened, operation)
 
-    def _on_read(self, opened: _Open, read: RegisterRead) -> None:
-        at, answered = opened.found.at, read.outcome is ReadOutcome.OK
+    def _on_read(self, opened: _Open, read: Operation) -> None:
+        at, answered = opened.found.at, read.ok
         if answered and at <= read.end < (opened.answered or float("inf")):
             # A read waits for its answer for longer than a poll, which a node that is starting may miss.
             opened.answered = opened.seen(read.end, opened.asked_before)

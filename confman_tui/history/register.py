@@ -4,55 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from enum import StrEnum
 from math import inf
 
 from confman_tui.history.linearizability import Interval
+from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
-
-
-class ReadOutcome(StrEnum):
-    """The kind of a read's result."""
-
-    OK = "ok"
-    """200 with a value that the register's writer may have written, or nothing there yet."""
-    REFUSED = "refused"
-    """No answer, or the node says that it does not serve, which proves nothing."""
-    WRONG = "wrong"
-    """200 with a value that was never written."""
-
-
-@dataclass(frozen=True, slots=True)
-class RegisterWrite:
-    """One write of a register. All writes of one register come from one writer, one after another."""
-
-    key: str
-    value: int
-    """From 1 upwards; larger than that of each earlier write of the register."""
-    start: float
-    end: float
-    node: str
-    """Base URL of the node that answered, or was asked last."""
-    outcome: WriteOutcome
-
-
-@dataclass(frozen=True, slots=True)
-class RegisterRead:
-    """One read of a register."""
-
-    key: str
-    client: str
-    """The reader, which sends one read after another: ``writer`` (reads its own values from the nodes in turn), or a
-    node's own reader, named after its base URL."""
-    node: str
-    """Base URL of the node that was asked."""
-    start: float
-    end: float
-    outcome: ReadOutcome
-    value: int = 0
-    """The value read; 0: there was none yet."""
-    detail: str = ""
-    """Why there is no value, in a few words."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,13 +27,20 @@ class RegisterPace:
 
 DEFAULT_PACE = RegisterPace()
 
-Operation = RegisterWrite | RegisterRead
+WRITER, READER = 0, 1
+"""`Operation.client` of the writer, which reads its own values from the nodes in turn, and of each node's reader."""
+GARBAGE = 1 << 40
+"""`Operation.value` of a read that returned something other than a register's value. Writes count up from 1."""
+NOT_READY = 1
+"""`Operation.revision` of a read from a node that was not ready."""
 
-WRITER = "writer"
-"""The client that writes a register and reads it too."""
+
+def reader_name(read: Operation) -> str:
+    """The client of a read: ``writer``, or the base URL of the node whose reader it is."""
+    return "writer" if read.client == WRITER else read.node
 
 
-def history_of(writes: Iterable[RegisterWrite], reads: Iterable[RegisterRead]) -> list[Interval[Operation]]:
+def history_of(writes: Iterable[Operation], reads: Iterable[Operation]) -> list[Interval[Operation]]:
     """The history of one register for the search, without refused writes and reads without a value, which prove
     nothing.
 
@@ -85,7 +48,7 @@ def history_of(writes: Iterable[RegisterWrite], reads: Iterable[RegisterRead]) -
     is unknown, a value that was read had been written by the end of that read, and one that nobody read may as well
     never have been.
     """
-    answered = [read for read in reads if read.outcome is ReadOutcome.OK]
+    answered = [read for read in reads if read.ok]
     read_by: dict[int, float] = {}
     for read in answered:
         read_by[read.value] = min(read.end, read_by.get(read.value, inf))
@@ -100,6 +63,6 @@ def history_of(writes: Iterable[RegisterWrite], reads: Iterable[RegisterRead]) -
 
 def apply(state: int, operation: Operation) -> tuple[bool, int]:
     """The sequential behaviour of a register. Its state is its value, 0 before the first write."""
-    if isinstance(operation, RegisterWrite):
+    if operation.kind is Kind.REGISTER_WRITE:
         return True, operation.value
     return operation.value == state, state

@@ -1,4 +1,4 @@
-"""Keeps full chunks of the ledger in a temporary file until verification reads them."""
+"""Keeps full chunks of the log in a temporary file until verification reads them."""
 
 from __future__ import annotations
 

@@ -1,9 +1,8 @@
-"""What is known of a single write: whether it happened, who observes it, and the digest of its value."""
+"""What is known of a single write: whether it happened, and the digest of its value."""
 
 from __future__ import annotations
 
 from enum import IntEnum
-from typing import Protocol
 from zlib import adler32, crc32
 
 NO_BYTES_DIGEST = 1 << 32
@@ -25,32 +24,8 @@ class WriteOutcome(IntEnum):
     """A compare-and-swap found another value: the cluster served it, and it had no effect."""
 
 
-class WriteObserver(Protocol):
-    """Gets every write, whether a scenario's or the probe's. Called on the engine's and on the session's thread; a call
-    must take no more than a microsecond or two."""
-
-    def started(self, at: float) -> None:
-        """A write is being sent."""
-
-    def ended(
-        self,
-        namespace: str,
-        key: str,
-        digest: int,
-        started: float,
-        ended: float,
-        node: str,
-        outcome: WriteOutcome,
-        intended: float | None = None,
-    ) -> None:
-        """A write ended. ``digest`` is `value_digest` of the value sent; ``node`` the base URL it was sent to, or the
-        one that acknowledged it after a redirect.
-        ``started`` is when it was sent, ``intended`` when it was due in an open loop, from which on the client
-        waited."""
-
-
 def value_digest(value: str) -> int:
-    """The digest that the ledger keeps instead of the value; see `bytes_digest`."""
+    """The digest that the log keeps instead of the value; see `bytes_digest`."""
     return bytes_digest(value.encode())
 
 

@@ -24,7 +24,7 @@ from confman_tui.clients.redirects import target_of
 from confman_tui.clients.tls import make_context
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
-from confman_tui.history.write_outcome import WriteObserver
+from confman_tui.history.operation import OperationSink
 from confman_tui.load.entries import WriteMaker, reads_of
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import Schedule
@@ -45,7 +45,7 @@ class RunContext:
     """Shared by all users of one `locust.env.Environment`; only the thread that runs them changes it."""
 
     def __init__(
-        self, plan: RunPlan, board: TargetBoard, observer: WriteObserver | None = None, *, stock: bool = False
+        self, plan: RunPlan, board: TargetBoard, observer: OperationSink | None = None, *, stock: bool = False
     ) -> None:
         """
         Args:

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from confman_tui.clients.redirects import NO_OTHERS
-from confman_tui.history.write_outcome import WriteObserver
+from confman_tui.history.operation import OperationSink
 from confman_tui.load.locust_logs import LogCapture
 from confman_tui.load.locust_setup import prepare
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
@@ -75,7 +75,7 @@ class Engine:
         plan: RunPlan,
         *,
         on_sample: Callable[[SecondSample], None],
-        observer: WriteObserver | None = None,
+        observer: OperationSink | None = None,
     ) -> Future[RunOutcome]:
         """Run ``plan``. ``on_sample`` and the observer are called on the engine's thread and must return at once.
 
@@ -269,7 +269,7 @@ class Engine:
         self,
         plan: RunPlan,
         on_sample: Callable[[SecondSample], None],
-        observer: WriteObserver | None,
+        observer: OperationSink | None,
         future: Future[RunOutcome],
     ) -> None:
         if not self._is_free(future):
@@ -298,7 +298,7 @@ class Engine:
         gevent.spawn(wrap_errors(BaseException, work)).link(end)
 
     def _make_run(
-        self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: WriteObserver | None
+        self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None
     ) -> Any:
         """The run of a plan: on the engine's own thread, or in workers."""
         if plan.workers == 0:

@@ -15,7 +15,7 @@ from locust.event import Events
 
 from confman_tui.cluster.watch_mode import late_write_s
 from confman_tui.core.clock import now
-from confman_tui.history.write_outcome import WriteObserver
+from confman_tui.history.operation import OperationSink
 from confman_tui.load import context, users
 from confman_tui.load.connection import CONNECTION_TIMEOUT_S
 from confman_tui.load.locust_csv import CsvFiles
@@ -57,13 +57,13 @@ class Run:
         plan: RunPlan,
         board: TargetBoard,
         on_sample: Callable[[SecondSample], None],
-        observer: WriteObserver | None,
+        observer: OperationSink | None,
     ) -> None:
         self._plan = plan
         self._on_sample = on_sample
         self._context = context.RunContext(plan, board, observer)
         self._settle: Callable[[], None] | None = getattr(observer, "settle", None)
-        """Called several times a second, for the ledger of writes."""
+        """Called several times a second, for the log of writes."""
         self._end = Event()
         self._stopped_early = False
         self._cut_off_s = inf

@@ -31,6 +31,7 @@ from locust.exception import StopUser
 
 from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, UsageError
+from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load import context, locust_hacks
 from confman_tui.load.causes import RequestFailure, of_error
@@ -195,7 +196,18 @@ class ConfmanUser(FastHttpUser):
         if isinstance(asked, Write) and shared.observer is not None:
             outcome = WriteOutcome.ACKNOWLEDGED if failure is None else failure.write_outcome
             shared.observer.ended(
-                *(asked.namespace, asked.key, asked.digest, asked.started, ended, exchange.node, outcome, due)
+                Operation(
+                    Kind.PUT,
+                    asked.namespace,
+                    asked.key,
+                    asked.digest,
+                    asked.started,
+                    ended,
+                    exchange.node,
+                    outcome,
+                    due,
+                    self.number,
+                )
             )
         self.client.request_event.fire(
             request_type="PUT" if writes else "GET",

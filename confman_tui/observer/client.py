@@ -9,6 +9,8 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
+from msgspec import structs
+
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.states import Poll
 from confman_tui.core.child_process.pipes import MessagePipe
@@ -16,7 +18,7 @@ from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.shared_times import SharedWriteTimes
-from confman_tui.history.register import RegisterRead, RegisterWrite
+from confman_tui.history.operation import WRITES, Kind, Operation, OperationSink
 from confman_tui.observer.messages import (
     BeAlert,
     BookWrites,
@@ -25,14 +27,11 @@ from confman_tui.observer.messages import (
     NodeScraped,
     ObserverCrashed,
     ObserverOptions,
+    OperationEnded,
     Polling,
     ProbeStopped,
-    ProbeWriteEnded,
-    ProbeWritePassed,
     ProbeWriteStarted,
-    RegisterReadBack,
     RegistersStopped,
-    RegisterWritten,
     ReturnEnded,
     ScrapeAll,
     StartProbe,
@@ -43,7 +42,7 @@ from confman_tui.observer.messages import (
     ToProgram,
     WatchReturn,
 )
-from confman_tui.workloads.probe import ProbeObserver, idle_key, key_prefix
+from confman_tui.workloads.probe import idle_key, key_prefix
 
 MODULE = "confman_tui.observer.process"
 UP_WITHIN_S = 20.0
@@ -78,15 +77,15 @@ class Observer:
     def __init__(
         self,
         options: ObserverOptions,
-        writes: ProbeObserver,
+        writes: OperationSink,
         write_times: SharedWriteTimes,
         on_poll: Callable[[Poll], None],
         *,
         on_trouble: Callable[[str], None],
         on_mode: Callable[[bool, float, str], None] = lambda alert, at, reason: None,
         clock: Clock = now,
-        on_register: Callable[[RegisterWrite | RegisterRead], None] = lambda operation: None,
-        on_return: Callable[[RegisterWrite | RegisterRead], None] = lambda operation: None,
+        on_register: Callable[[Operation], None] = lambda operation: None,
+        on_return: Callable[[Operation], None] = lambda operation: None,
         on_scrape: Callable[[NodeScrape], None] = lambda scrape: None,
         command: Sequence[str] | None = None,
     ) -> None:
@@ -252,7 +251,7 @@ class Observer:
         self._send(StartProbe())
 
     def book(self, booking: bool) -> None:
-        """Whether probe writes sent from now on get keys of their own and come by `ProbeObserver.ended`."""
+        """Whether probe writes sent from now on get keys of their own and are logged."""
         if booking and not self._booking:
             self._booking_since = self._clock()
         self._booking = booking
@@ -327,22 +326,15 @@ class Observer:
             case ProbeWriteStarted(at):
                 self.probe_writes += 1
                 writes.started(at)
-            case ProbeWriteEnded(namespace, key, digest, started, ended, node, outcome):
-                if started < self._booking_since:
-                    # A late report from an earlier run: its key may have been removed since, and would seem lost.
-                    writes.passed(started, ended, outcome, node)
-                else:
-                    writes.ended(namespace, key, digest, started, ended, node, outcome)
-            case ProbeWritePassed(started, ended, outcome, node):
-                writes.passed(started, ended, outcome, node)
+            case OperationEnded(write) if write.kind in WRITES:
+                # the key of a late report from an earlier run may have been removed since, and would seem lost
+                writes.ended(structs.replace(write, kind=Kind.PROBE) if write.start < self._booking_since else write)
+            case OperationEnded(operation, of_return):
+                (self._on_return if of_return else self._on_register)(operation)
             case Polling():
                 self._up.set()
             case ProbeStopped():
                 self._probe_stopped.set()
-            case RegisterWritten(write, of_return):
-                (self._on_return if of_return else self._on_register)(write)
-            case RegisterReadBack(read, of_return):
-                (self._on_return if of_return else self._on_register)(read)
             case RegistersStopped():
                 self._registers_stopped.set()
             case ObserverCrashed(error):

@@ -10,8 +10,8 @@ from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.tls import MACHINE_CAS, TlsOptions
 from confman_tui.cluster.states import Poll
 from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S, WatchPace
-from confman_tui.history.register import DEFAULT_PACE, RegisterPace, RegisterRead, RegisterWrite
-from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.history.operation import Operation
+from confman_tui.history.register import DEFAULT_PACE, RegisterPace
 from confman_tui.systems import CONFMANS_ACCESS
 from confman_tui.systems.interface import Access
 
@@ -53,7 +53,7 @@ class StopProbe(msgspec.Struct, frozen=True, tag=True):
 
 
 class BookWrites(msgspec.Struct, frozen=True, tag=True):
-    """Whether probe writes get their own keys from now on, and are recorded in the ledger."""
+    """Whether probe writes get their own keys from now on, and are recorded in the log."""
 
     booking: bool
 
@@ -135,49 +135,21 @@ class ModeChanged(msgspec.Struct, frozen=True, tag=True):
 
 
 class ProbeWriteStarted(msgspec.Struct, frozen=True, tag=True):
-    """See `WriteObserver.started`."""
+    """See `OperationSink.started`."""
 
     at: float
 
 
-class ProbeWriteEnded(msgspec.Struct, frozen=True, tag=True):
-    """A probe write ended that is recorded in the ledger; see `WriteObserver.ended`."""
+class OperationEnded(msgspec.Struct, frozen=True, tag=True):
+    """An operation of the probe or on a register has ended."""
 
-    namespace: str
-    key: str
-    digest: int
-    started: float
-    ended: float
-    node: str
-    outcome: WriteOutcome
-
-
-class ProbeWritePassed(msgspec.Struct, frozen=True, tag=True):
-    """A probe write ended that is not recorded; see `ProbeObserver.passed`."""
-
-    started: float
-    ended: float
-    outcome: WriteOutcome
-    node: str
+    operation: Operation
+    of_return: bool = False
+    """Whether it measures a node's recovery (`WatchReturn`)."""
 
 
 class ProbeStopped(msgspec.Struct, frozen=True, tag=True):
     """The probe has stopped."""
-
-
-class RegisterWritten(msgspec.Struct, frozen=True, tag=True):
-    """A write of a register has ended."""
-
-    write: RegisterWrite
-    of_return: bool = False
-    """It was written because a node returned (`WatchReturn`)."""
-
-
-class RegisterReadBack(msgspec.Struct, frozen=True, tag=True):
-    """A read of a register has ended."""
-
-    read: RegisterRead
-    of_return: bool = False
 
 
 class RegistersStopped(msgspec.Struct, frozen=True, tag=True):
@@ -196,11 +168,8 @@ ToProgram = (
     | NodeScraped
     | ModeChanged
     | ProbeWriteStarted
-    | ProbeWriteEnded
-    | ProbeWritePassed
+    | OperationEnded
     | ProbeStopped
-    | RegisterWritten
-    | RegisterReadBack
     | RegistersStopped
     | ObserverCrashed
 )

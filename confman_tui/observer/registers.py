@@ -8,8 +8,9 @@ from dataclasses import dataclass
 
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.clock import Clock
-from confman_tui.history.register import RegisterPace, RegisterRead, RegisterWrite
-from confman_tui.observer.messages import ObserverOptions, RegisterReadBack, RegisterWritten
+from confman_tui.history.operation import Operation
+from confman_tui.history.register import RegisterPace
+from confman_tui.observer.messages import ObserverOptions, OperationEnded
 from confman_tui.observer.reports import Outbox
 from confman_tui.workloads.registers import TIMEOUT_S, RegisterWorkload
 
@@ -93,11 +94,8 @@ class ReportedRegisters:
             await self.end_return(node)
 
     def _begin(self, nodes: Sequence[str], run_id: str, pace: RegisterPace, *, of_return: bool = False) -> _Running:
-        def report(operation: RegisterWrite | RegisterRead) -> None:
-            if isinstance(operation, RegisterWrite):
-                self._outbox.put(RegisterWritten(operation, of_return))
-            else:
-                self._outbox.put(RegisterReadBack(operation, of_return))
+        def report(operation: Operation) -> None:
+            self._outbox.put(OperationEnded(operation, of_return))
 
         options = self._options
         client = ConfmanClient(

@@ -9,8 +9,13 @@ from collections.abc import Callable
 from confman_tui.cluster.watch_mode import late_write_s
 from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.observer.messages import ProbeWriteEnded, ProbeWritePassed, ProbeWriteStarted, ToProgram
+from confman_tui.observer.messages import (
+    OperationEnded,
+    ProbeWriteStarted,
+    ToProgram,
+)
 
 REPORT_WITHIN_S = 0.04
 """How long a message without news waits for others, because each one sent wakes the program."""
@@ -53,7 +58,7 @@ class Outbox:
 
 
 class ReportedWrites:
-    """Implements `confman_tui.workloads.probe.ProbeObserver`: reports to the program."""
+    """Implements `OperationSink`: reports to the program."""
 
     def __init__(self, outbox: Outbox, load: SharedWriteTimes, clock: Clock, on_sign: Callable[[str], None]) -> None:
         """
@@ -101,34 +106,17 @@ class ReportedWrites:
         self._outbox.put(ProbeWriteStarted(at))
         self._flying[at] = asyncio.get_running_loop().call_later(self.late_s, self._on_sign, "a probe write is stalled")
 
-    def ended(
-        self,
-        namespace: str,
-        key: str,
-        digest: int,
-        started: float,
-        ended: float,
-        node: str,
-        outcome: WriteOutcome,
-        intended: float | None = None,
-    ) -> None:
-        """A recorded write ended. The probe has no schedule, so its writes are due when they are sent."""
-        self._report(ProbeWriteEnded(namespace, key, digest, started, ended, node, outcome))
-
-    def passed(self, started: float, ended: float, outcome: WriteOutcome, node: str) -> None:
-        """A write ended that is not recorded."""
-        self._report(ProbeWritePassed(started, ended, outcome, node))
-
-    def _report(self, write: ProbeWriteEnded | ProbeWritePassed) -> None:
-        late = self._flying.pop(write.started, None)
+    def ended(self, write: Operation) -> None:
+        """A probe write has ended."""
+        late = self._flying.pop(write.start, None)
         if late is not None:
             late.cancel()
         well = write.outcome is WriteOutcome.ACKNOWLEDGED
         if well:
-            self._acknowledged = max(self._acknowledged, write.started)
-            self._took.append(write.ended - write.started)
+            self._acknowledged = max(self._acknowledged, write.start)
+            self._took.append(write.end - write.start)
         elif write.outcome is not WriteOutcome.NOT_SENT:
             self._on_sign("a probe write failed")
         # an outcome like the last one is no news and can wait
-        self._outbox.put(write, at_once=well != self._well)
+        self._outbox.put(OperationEnded(write), at_once=well != self._well)
         self._well = well

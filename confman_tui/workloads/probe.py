@@ -12,7 +12,8 @@ from typing import Protocol
 from confman_tui.clients.api import WriteAttempt
 from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S
 from confman_tui.core.clock import Clock, now
-from confman_tui.history.write_outcome import WriteObserver, WriteOutcome, value_digest
+from confman_tui.history.operation import Kind, Operation, OperationSink
+from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 MAX_IN_FLIGHT = 64
@@ -39,14 +40,6 @@ class WriteClient(Protocol):
         """Write once and return the outcome; never raises except when cancelled."""
 
 
-class ProbeObserver(WriteObserver, Protocol):
-    """Gets the outcomes of the probe's writes."""
-
-    def passed(self, started: float, ended: float, outcome: WriteOutcome, node: str) -> None:
-        """A write ended that is not recorded, because its key is overwritten. It only shows whether writes go through.
-        ``node`` is the last one that answered or was asked."""
-
-
 class WriteProbe:
     """Sends one small unique PUT whenever no write was started for ``probe_s``, by the load or by itself.
 
@@ -60,7 +53,7 @@ class WriteProbe:
     def __init__(
         self,
         client: WriteClient,
-        observer: ProbeObserver,
+        observer: OperationSink,
         last_started: Callable[[], float | None],
         live_nodes: Callable[[], Sequence[str]],
         *,
@@ -216,11 +209,8 @@ class WriteProbe:
             node, outcome = attempt.node, attempt.outcome
         finally:
             # Even if it is cancelled at the end of the program it is recorded, because it may have happened.
-            if booking:
-                digest = value_digest(value)
-                self._observer.ended(PROBE_NAMESPACE, key, digest, started, self._clock(), node, outcome)
-            else:
-                self._observer.passed(started, self._clock(), outcome, node)
+            kind, digest = Kind.PUT if booking else Kind.PROBE, value_digest(value)
+            self._observer.ended(Operation(kind, PROBE_NAMESPACE, key, digest, started, self._clock(), node, outcome))
 
     def _ended(self, task: asyncio.Task[None]) -> None:
         self._in_flight.pop(task, None)

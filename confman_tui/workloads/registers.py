@@ -13,7 +13,8 @@ from confman_tui.clients.api import Entry, UnreachableError, WriteAttempt
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
-from confman_tui.history.register import WRITER, ReadOutcome, RegisterPace, RegisterRead, RegisterWrite
+from confman_tui.history.operation import NO_VALUE, Kind, Operation
+from confman_tui.history.register import GARBAGE, READER, WRITER, RegisterPace
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 
@@ -63,7 +64,7 @@ class RegisterWorkload:
         client: RegisterClient,
         nodes: Sequence[str],
         writers_nodes: Callable[[], Sequence[str]],
-        report: Callable[[RegisterWrite | RegisterRead], None],
+        report: Callable[[Operation], None],
         *,
         run_id: str,
         pace: RegisterPace,
@@ -147,7 +148,9 @@ class RegisterWorkload:
         finally:
             # cancelled at the end, but it may have happened
             if outcome is not WriteOutcome.NOT_SENT:
-                self._report(RegisterWrite(key, value, start, self._clock(), node, outcome))
+                self._report(
+                    Operation(Kind.REGISTER_WRITE, REGISTER_NAMESPACE, key, value, start, self._clock(), node, outcome)
+                )
         return outcome
 
     async def _read_from(self, node: str) -> None:
@@ -155,22 +158,20 @@ class RegisterWorkload:
         keys = cycle(self.keys)
         while True:
             due = await self._paced(self._pace.reads_per_s, due)
-            await self._read(next(keys), node, node)
+            await self._read(next(keys), READER, node)
 
-    async def _read(self, key: str, client: str, node: str) -> None:
+    async def _read(self, key: str, client: int, node: str) -> None:
         start = self._clock()
-        value, outcome, detail = 0, ReadOutcome.OK, ""
+        value, outcome = NO_VALUE, WriteOutcome.ACKNOWLEDGED
         try:
             async with asyncio.timeout(TIMEOUT_S):
                 entry = await self._client.get_entry(node, REGISTER_NAMESPACE, key, VALUE_BYTES)
-        except TimeoutError:
-            outcome, detail = ReadOutcome.REFUSED, "timed out"
-        except ClusterError as error:
+        except (TimeoutError, ClusterError) as error:
             if isinstance(error, UnreachableError) and error.kind is PollKind.NOT_SENT:
-                return  # this machine's trouble says nothing of the node
-            outcome, detail = ReadOutcome.REFUSED, str(error)
+                return  # a problem of this machine says nothing about the node
+            outcome = WriteOutcome.REFUSED
         else:
             if entry is not None:
-                found = value_in(self._run_id, entry.value)
-                value, outcome = (found, ReadOutcome.OK) if found is not None else (0, ReadOutcome.WRONG)
-        self._report(RegisterRead(key, client, node, start, self._clock(), outcome, value, detail))
+                value = value_in(self._run_id, entry.value) or GARBAGE
+        kind, end = Kind.REGISTER_READ, self._clock()
+        self._report(Operation(kind, REGISTER_NAMESPACE, key, value, start, end, node, outcome, client=client))

@@ -17,9 +17,11 @@ from collections.abc import Callable
 
 import psutil
 
-from confman_tui.checks.durability.ledger import WriteBook
+from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.core.clock import now
-from confman_tui.history.write_outcome import WriteObserver, WriteOutcome
+from confman_tui.history.log import RECORD
+from confman_tui.history.operation import Kind, Operation, OperationSink
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.workload import Workload
 from tests.support.keys import ADMIN
 
@@ -34,21 +36,11 @@ class NoObserver:
     def started(self, at: float) -> None:
         """Nothing."""
 
-    def ended(
-        self,
-        namespace: str,
-        key: str,
-        digest: int,
-        started: float,
-        ended: float,
-        node: str,
-        outcome: WriteOutcome,
-        intended: float | None = None,
-    ) -> None:
+    def ended(self, operation: Operation) -> None:
         """Nothing."""
 
 
-def book_writes(observer: WriteObserver, writes: int, rate: float, drain: Callable[[float], object] | None) -> float:
+def book_writes(observer: OperationSink, writes: int, rate: float, drain: Callable[[float], object] | None) -> float:
     """``writes`` writes at ``rate`` per second of made-up time; returns the CPU seconds that booking them took."""
     begun = time.thread_time()
     outcome = WriteOutcome.ACKNOWLEDGED
@@ -58,7 +50,16 @@ def book_writes(observer: WriteObserver, writes: int, rate: float, drain: Callab
         at += step
         observer.started(at)
         observer.ended(
-            NAMESPACES[number % 20], f"key-{number:012x}", number * 7919, at, at + 0.011, NODES[number % 3], outcome
+            Operation(
+                Kind.PUT,
+                NAMESPACES[number % 20],
+                f"key-{number:012x}",
+                number * 7919,
+                at,
+                at + 0.011,
+                NODES[number % 3],
+                outcome,
+            )
         )
         if drain is not None and number % DRAIN_EVERY == 0:
             drain(at)
@@ -69,7 +70,7 @@ def memory(writes: int) -> bool:
     """Resident memory before and after booking."""
     process = psutil.Process()
     before = process.memory_info().rss
-    book = WriteBook()
+    book = HistoryRecorder()
     peak = before
 
     def drain(at: float) -> None:
@@ -79,7 +80,7 @@ def memory(writes: int) -> bool:
 
     book_writes(book, writes, 5000.0, drain)
     after = process.memory_info().rss
-    print(f"memory: {writes:,} writes, {book.ledger.bytes_held() / 1e6:.0f} MB of records")
+    print(f"memory: {writes:,} writes, {book.log.count() * RECORD.size / 1e6:.0f} MB of records")
     print(f"  resident memory grew by {(after - before) / 1e6:.0f} MB, at its peak {(peak - before) / 1e6:.0f} MB")
     kept = (peak - before) / writes <= 60
     print(f"  limit 600 MB for ten million: {'kept' if kept else 'BROKEN'}")
@@ -90,7 +91,7 @@ def cost(pairs: int, writes: int = 200_000) -> None:
     """Cost of one write's booking, from pairs of a run with the book and one with an observer that does nothing."""
     differences = []
     for _ in range(pairs):
-        book = WriteBook()
+        book = HistoryRecorder()
         with_book = book_writes(book, writes, 5000.0, book.drain)
         without = book_writes(NoObserver(), writes, 5000.0, None)
         differences.append((with_book - without) / writes * 1e6)
@@ -110,7 +111,7 @@ def engine_runs(pairs: int, seconds: float) -> bool:
 
     plan = RunPlan("booking", 10, seconds, Target.LEADER, Workload.put_get(1.0), 1024, NAMESPACES[:5], (), ADMIN)
 
-    def run(engine: Engine, book: WriteBook | None) -> tuple[float, float]:
+    def run(engine: Engine, book: HistoryRecorder | None) -> tuple[float, float]:
         cpu = time.process_time()
         # without a book nothing is reported and no digest is made
         future = engine.run(plan, on_sample=lambda sample: None, observer=book)
@@ -133,9 +134,9 @@ def engine_runs(pairs: int, seconds: float) -> bool:
             run(engine, None)
             for number in range(pairs):
                 if number % 2:
-                    with_book, without = run(engine, WriteBook()), run(engine, None)
+                    with_book, without = run(engine, HistoryRecorder()), run(engine, None)
                 else:
-                    without, with_book = run(engine, None), run(engine, WriteBook())
+                    without, with_book = run(engine, None), run(engine, HistoryRecorder())
                 speeds.append(with_book[0] / without[0])
                 costs.append(with_book[1] / without[1])
                 rates.append(without)

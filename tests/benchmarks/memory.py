@@ -6,7 +6,7 @@ The hour takes minutes: no request is sent, but all that keeps something of a re
 own and gets its due of each second: Locust's statistics and its CSV files, the recorder, the run's totals, the write
 maker, the book of writes and its stream, polls of three nodes, the meter of elections, the generator's watch, the
 timeline's file, the headless printer, the result and its JSON. Each kind of run has a process of its own. Reads only
-(``reads``) and 20 % writes (``mixed``) must keep the bound; ``writes``, run only when asked for, shows what the ledger
+(``reads``) and 20 % writes (``mixed``) must keep the bound; ``writes``, run only when asked for, shows what the log
 costs then.
 The process that polls and probes is not in it: its size does not depend on the run's (some 40 MB).
 
@@ -33,8 +33,10 @@ from typing import Any, NamedTuple, TextIO
 
 import psutil
 
-from confman_tui.checks.durability.ledger import WriteLedger
+from confman_tui.history.log import RECORD, OperationLog
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.workload import Workload
+from tests.support.operations import put
 
 BOUND_MB = 250
 SHARES = {"reads": 0.0, "mixed": 0.2, "writes": 1.0}
@@ -127,7 +129,6 @@ class FedEngine:
     async def _outcome(self, plan: Any, on_sample: Any, observer: Any) -> Any:
         from dataclasses import replace
 
-        from confman_tui.history.write_outcome import WriteOutcome
         from confman_tui.load import causes, users
         from confman_tui.load.run_model import Cause
 
@@ -150,7 +151,7 @@ class FedEngine:
                     write = shared.writes.next()
                     observer.started(at - taken / 1000)
                     outcome = WriteOutcome.ACKNOWLEDGED if failure is None else WriteOutcome.UNKNOWN
-                    observer.ended(write.namespace, write.key, write.digest, at - taken / 1000, at, node, outcome)
+                    observer.ended(put(write.namespace, write.key, write.digest, at - taken / 1000, at, node, outcome))
                 fire(
                     request_type="PUT" if is_write else "GET",
                     name=users.WRITE_NAME if is_write else users.READ_NAME,
@@ -186,13 +187,13 @@ class Entry(NamedTuple):
 class MadeUp:
     """Answers every read of the verification as a cluster would that lost nothing: with the value that was sent."""
 
-    def __init__(self, block: str, ledger: WriteLedger) -> None:
+    def __init__(self, block: str, log: OperationLog) -> None:
         self._block = block
-        self._ledger = ledger
+        self._log = log
 
     async def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]:
         """A namespace's entries."""
-        for number, write in enumerate(self._ledger.writes(namespace)):
+        for number, write in enumerate(self._log.writes(namespace)):
             if number % 100 == 0:
                 await asyncio.sleep(0)
             yield Entry(write.key, self._block)
@@ -277,13 +278,13 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
             run.outcome = outcome
         used["after_run"], used["peak_run"] = now_mb(), peak_mb()
         used["requests"] = outcome.requests
-        ledger = monitor.stop_booking()
-        used["writes"], used["ledger"] = len(ledger), ledger.bytes_held() / 1e6
+        log = monitor.stop_booking()
+        used["writes"], used["log"] = log.count(), log.count() * RECORD.size / 1e6
         verification = None
-        if verified and len(ledger):
+        if verified and log.count():
             stop = asyncio.Event()
             verification = await verify(
-                MadeUp(engine.block, ledger), ledger, NODES, payload_bytes=1024, entries_before=100, reread_s=0.0,
+                MadeUp(engine.block, log), log, NODES, payload_bytes=1024, entries_before=100, reread_s=0.0,
                 stop=stop, progress=lambda done, _: stop.set() if done >= verified else None, clock=clock,
             )  # fmt: skip
             used["checked"], used["lost"] = verification.checked, verification.lost
@@ -334,7 +335,7 @@ def main() -> int:
         kept = "kept" if used["peak"] <= BOUND_MB else "BROKEN"
         broken = broken or (kept != "kept" and kind != "writes")
         print(
-            f"{kind:<7} {used['requests']:>11,} requests  {used['writes']:>11,} writes  ledger {used['ledger']:4.0f} MB"
+            f"{kind:<7} {used['requests']:>11,} requests  {used['writes']:>11,} writes  log {used['log']:4.0f} MB"
             f"  before {used['before']:4.0f}  run's peak {used['peak_run']:4.0f}  with verification and files"
             f" {used['peak']:4.0f} MB ({used.get('checked', 0):,} checked): bound {kept}",
             flush=True,

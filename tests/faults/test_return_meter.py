@@ -7,8 +7,8 @@ from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.node_return import NodeReturn
 from confman_tui.faults.return_meter import AFTER_S, STEPS_LIMIT_S, ReturnMeter
-from confman_tui.history.register import ReadOutcome, RegisterRead, RegisterWrite
 from confman_tui.history.write_outcome import WriteOutcome
+from tests.support.operations import register_read, register_write
 from tests.support.timelines import FAST, NODES, answer
 
 A, B, C = NODES
@@ -42,10 +42,10 @@ class Story:
         self.meter.fault(Fault(FaultKind.RESUME, A, AT, "schedule"))
 
     def write(self, value, start):
-        self.meter.operation(RegisterWrite(KEY, value, start, start + 0.01, B, WriteOutcome.ACKNOWLEDGED))
+        self.meter.operation(register_write(KEY, value, start, start + 0.01, B, WriteOutcome.ACKNOWLEDGED))
 
     def read(self, value, start, node=A):
-        self.meter.operation(RegisterRead(KEY, node, node, start, start + 0.002, ReadOutcome.OK, value))
+        self.meter.operation(register_read(KEY, node, node, start, start + 0.002, WriteOutcome.ACKNOWLEDGED, value))
 
     def run(self, until, slow=(0.0, 0.0), share=0.5):
         """Writes go on, fewer of them in one stretch; they began 20 s before the return."""
@@ -116,7 +116,7 @@ def test_a_node_that_follows_and_refuses_reads_has_not_caught_up():
     story.write(1, AT + 0.1)
     for number in range(10):
         start = AT + 0.2 + number
-        story.meter.operation(RegisterRead(KEY, A, A, start, start + 0.9, ReadOutcome.REFUSED))
+        story.meter.operation(register_read(KEY, A, A, start, start + 0.9, WriteOutcome.REFUSED))
     story.run(AT + 10.0)
     assert story.returned == []
     so_far = story.meter.so_far(Fault(FaultKind.RESUME, A, AT))

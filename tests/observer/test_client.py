@@ -13,7 +13,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.checks.durability.ledger import WriteBook
+from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.cluster.watch_mode import WatchPace
@@ -26,13 +26,14 @@ from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import (
     NodePolled,
     ObserverOptions,
-    ProbeWriteEnded,
+    OperationEnded,
     ToObserver,
     ToProgram,
 )
 from confman_tui.observer.reports import Outbox
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from tests.support.keys import ADMIN
+from tests.support.operations import put
 from tests.support.probe_turns import turns_of_the_probe
 from tests.support.waiting import DEADLINE_S, until
 
@@ -75,7 +76,7 @@ def test_options_do_not_show_the_key():
 
 
 def test_a_digest_of_64_bits_survives_its_way():
-    ended = ProbeWriteEnded("n", "k", 2**64 - 1, 1.0, 2.0, "u", WriteOutcome.UNKNOWN)
+    ended = OperationEnded(put("n", "k", 2**64 - 1, 1.0, 2.0, "u", WriteOutcome.UNKNOWN))
     assert msgspec.json.decode(line_of(ended), type=ToProgram) == ended
 
 
@@ -90,7 +91,7 @@ def test_unknown_messages_to_the_observer_are_refused(line):
 async def test_a_change_goes_at_once_and_takes_along_what_waited():
     sent: list[tuple[object, ...]] = []
     outbox = Outbox(lambda *messages: sent.append(messages))
-    first, second, third = (ProbeWriteEnded("n", key, 1, 1.0, 2.0, "u", WriteOutcome.UNKNOWN) for key in "abc")
+    first, second, third = (OperationEnded(put("n", key, 1, 1.0, 2.0, "u", WriteOutcome.UNKNOWN)) for key in "abc")
     outbox.put(first)
     assert sent == []
     outbox.put(second, at_once=True)
@@ -109,7 +110,7 @@ class Watched:
         self.polls: list[Poll] = []
         self.troubles: list[str] = []
         self.stamp = SharedWriteTimes()
-        self.book = WriteBook(self.stamp)
+        self.book = HistoryRecorder(self.stamp)
         self.observer = Observer(
             ObserverOptions(nodes, ADMIN, WatchPace(0.05, 0.05, probe_s)),
             self.book,
@@ -135,7 +136,7 @@ async def watching(nodes, probe_s=0.03):
 
 
 def keys_of(book):
-    return [write.key for name in book.ledger.namespaces for write in book.ledger.writes(name)]
+    return [write.key for name in book.log.namespaces for write in book.log.writes(name)]
 
 
 async def test_it_polls_and_probes_and_the_writes_are_there(demo):
@@ -153,7 +154,7 @@ async def test_it_polls_and_probes_and_the_writes_are_there(demo):
         keys = keys_of(watched.book)
         assert len(set(keys)) == len(keys)
         assert all(watched.observer.is_spent_key(key) for key in keys)
-        assert watched.book.ledger.outcomes()[0] == len(keys)
+        assert watched.book.log.outcomes()[0] == len(keys)
         async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
             kept = {entry.key for entry in await client.list_entries(demo.urls[0], PROBE_NAMESPACE)}
         assert kept >= set(keys)
@@ -169,13 +170,15 @@ async def test_a_write_of_an_earlier_run_that_is_reported_late_is_not_booked_in_
 
     def ended(key, started):
         outcome = WriteOutcome.ACKNOWLEDGED
-        watched.observer._on_message(ProbeWriteEnded(PROBE_NAMESPACE, key, 1, started, started + 0.001, "n", outcome))
+        watched.observer._on_message(
+            OperationEnded(put(PROBE_NAMESPACE, key, 1, started, started + 0.001, "n", outcome))
+        )
 
     watched.observer.book(True)
     ended("key-first", now())
     watched.observer.book(False)
     sent = now()
-    watched.book.hand_over_ledger()
+    watched.book.take_log()
     watched.observer.book(True)
     ended("key-late", sent)
     ended("key-second", now())
@@ -252,7 +255,7 @@ async def test_one_that_does_not_begin_is_reported_in_a_sentence(command, words)
 
 PARENT = """
 import asyncio
-from confman_tui.checks.durability.ledger import WriteBook
+from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.observer.client import Observer, ObserverOptions
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.cluster.watch_mode import WatchPace
@@ -260,7 +263,8 @@ from confman_tui.cluster.watch_mode import WatchPace
 async def main():
     stamp = SharedWriteTimes()
     pace = WatchPace(1, 1, 0)
-    observer = Observer(ObserverOptions(("http://127.0.0.1:1",), "key", pace), WriteBook(), stamp, id, on_trouble=id)
+    options = ObserverOptions(("http://127.0.0.1:1",), "key", pace)
+    observer = Observer(options, HistoryRecorder(), stamp, id, on_trouble=id)
     await observer.start()
     print(observer.pid, flush=True)
     await asyncio.sleep(60)

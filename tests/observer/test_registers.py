@@ -4,7 +4,8 @@ import asyncio
 
 from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.core.clock import now
-from confman_tui.observer.messages import ObserverOptions, RegisterWritten
+from confman_tui.history.operation import Kind
+from confman_tui.observer.messages import ObserverOptions
 from confman_tui.observer.registers import ReportedRegisters
 from confman_tui.observer.reports import Outbox
 from tests.support.keys import ADMIN
@@ -29,7 +30,7 @@ async def test_a_redirect_to_the_name_that_the_leader_calls_itself_is_followed()
             )
             await registers.start("run", alert=True)
             async with asyncio.timeout(DEADLINE_S):
-                while not isinstance(await ended.get(), RegisterWritten):
+                while (await ended.get()).operation.kind is not Kind.REGISTER_WRITE:
                     pass
             await registers.stop()
             assert leader.requests

@@ -5,6 +5,7 @@ import pytest
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.observer.reports import LATELY, Outbox, ReportedWrites
+from tests.support.operations import put
 
 
 async def test_what_is_a_late_probe_write_depends_on_how_long_they_take():
@@ -13,7 +14,7 @@ async def test_what_is_a_late_probe_write_depends_on_how_long_they_take():
 
     def write(at, took_s, outcome=WriteOutcome.ACKNOWLEDGED):
         writes.started(at)
-        writes.passed(at, at + took_s, outcome, "http://127.0.0.1:1")
+        writes.ended(put("n", "k", 1, at, at + took_s, "http://127.0.0.1:1", outcome))
 
     assert writes.late_s == 1.0
     write(1.0, 0.3)

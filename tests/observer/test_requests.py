@@ -6,7 +6,7 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from confman_tui.checks.durability.ledger import WriteBook
+from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.core.clock import now
 from confman_tui.core.shared_times import SharedWriteTimes
@@ -27,7 +27,7 @@ class Watched:
         self.modes: list[tuple[bool, str]] = []
         self.observer = Observer(
             ObserverOptions(cluster.urls, "key", pace),
-            WriteBook(self.times),
+            HistoryRecorder(self.times),
             self.times,
             lambda poll: None,
             on_trouble=lambda text: None,

@@ -3,7 +3,7 @@ has a test of its own (`tests/core/test_child_process.py`); what takes long to s
 
 import pytest
 
-from confman_tui.checks.durability.ledger import WriteBook
+from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.cluster.states import Poll
 from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.core.shared_times import SharedWriteTimes
@@ -49,7 +49,7 @@ async def test_the_observer(taken):
     polls: list[Poll] = []
     observer = Observer(
         ObserverOptions(("http://127.0.0.1:1",), ADMIN, WatchPace()),
-        WriteBook(times),
+        HistoryRecorder(times),
         times,
         polls.append,
         on_trouble=print,

@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
@@ -72,9 +73,10 @@ def second_of(
 
 
 class Book:
-    """A `WriteObserver` that keeps everything."""
+    """A `OperationSink` that keeps everything."""
 
     def __init__(self) -> None:
+        self.operations: list[Operation] = []
         self.starts: list[float] = []
         self.intended: list[float | None] = []
         self.ends: list[tuple[str, str, int, float, float, str, WriteOutcome]] = []
@@ -82,19 +84,10 @@ class Book:
     def started(self, at: float) -> None:
         self.starts.append(at)
 
-    def ended(
-        self,
-        namespace: str,
-        key: str,
-        digest: int,
-        started: float,
-        ended: float,
-        node: str,
-        outcome: WriteOutcome,
-        intended: float | None = None,
-    ) -> None:
-        self.intended.append(intended)
-        self.ends.append((namespace, key, digest, started, ended, node, outcome))
+    def ended(self, one: Operation) -> None:
+        self.operations.append(one)
+        self.intended.append(one.due)
+        self.ends.append((one.namespace, one.key, one.value, one.start, one.end, one.node, one.outcome))
 
     def outcomes(self) -> set[WriteOutcome]:
         return {end[-1] for end in self.ends}

@@ -12,11 +12,11 @@ from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_return import NodeReturn
 from confman_tui.faults.return_meter import ReturnMeter
-from confman_tui.history.register import ReadOutcome, RegisterRead, RegisterWrite
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import DrillRound
 from confman_tui.settings.fault_kinds import UNDONE_BY, WORSE_LINKS
+from tests.support.operations import register_read, register_write
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
 STEP = 0.01
@@ -164,8 +164,8 @@ class SimulatedHost:
     def _read(self, node: str, leader: str) -> None:
         """A register is written and read there."""
         at, value = self.clock - 0.001, self.steps
-        self.returns.operation(RegisterWrite("register", value, at, at, leader, WriteOutcome.ACKNOWLEDGED))
-        self.returns.operation(RegisterRead("register", node, node, at, self.clock, ReadOutcome.OK, value))
+        self.returns.operation(register_write("register", value, at, at, leader, WriteOutcome.ACKNOWLEDGED))
+        self.returns.operation(register_read("register", node, node, at, self.clock, WriteOutcome.ACKNOWLEDGED, value))
 
     def _record(self, elections: tuple[Election, ...]) -> None:
         for election in elections:

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from confman_tui.checks.durability.ledger import WriteBook
+from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.api import WriteAttempt
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.clock import now
@@ -22,7 +22,7 @@ def client(trio):
 
 async def test_each_node_gets_its_turn_and_every_write_is_booked():
     async with Trio() as trio, client(trio) as http:
-        book = WriteBook()
+        book = HistoryRecorder()
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02)
         begun = now()
         probe.start()
@@ -31,25 +31,25 @@ async def test_each_node_gets_its_turn_and_every_write_is_booked():
         await probe.stop()
         assert probe.in_flight == 0
         assert took >= 29 * 0.02
-        writes = list(book.ledger.writes(PROBE_NAMESPACE))
+        writes = list(book.log.writes(PROBE_NAMESPACE))
         assert len(writes) == probe.sent
-        assert book.ledger.outcomes() == (probe.sent, 0, 0)
+        assert book.log.outcomes() == (probe.sent, 0, 0)
         assert len({write.key for write in writes}) == probe.sent
         for node in trio.nodes:
             for write in writes:
-                assert value_digest(node.entries[PROBE_NAMESPACE, write.key]) == write.digest
+                assert value_digest(node.entries[PROBE_NAMESPACE, write.key]) == write.value
         assert {write.node for write in writes} == {trio.urls[0]}
 
 
 async def test_outside_of_runs_it_overwrites_one_key_and_books_nothing():
     async with Trio() as trio, client(trio) as http:
-        book = WriteBook()
+        book = HistoryRecorder()
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02, booking=False)
         probe.start()
         await until(lambda: probe.sent >= 10)
         await probe.stop()
         assert len(trio.nodes[0].entries) == 1
-        assert len(book.ledger) == 0
+        assert len(book.log) == 0
         assert book.stream.last_ack is not None
 
 
@@ -57,7 +57,7 @@ def test_it_is_silent_while_others_write_and_wakes_when_they_stop():
     async def others_write():
         now = asyncio.get_running_loop().time
         async with Trio() as trio, client(trio) as http:
-            book = WriteBook()
+            book = HistoryRecorder()
             probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.5, clock=now)
             book.started(now())
             probe.start()
@@ -76,7 +76,7 @@ def test_it_is_silent_while_others_write_and_wakes_when_they_stop():
 
 async def test_it_goes_on_while_earlier_ones_hang_but_not_beyond_its_bound():
     async with Trio(rule=lambda *_: "hang") as trio, client(trio) as http:
-        book = WriteBook()
+        book = HistoryRecorder()
         probe = WriteProbe(
             http,
             book,
@@ -91,7 +91,7 @@ async def test_it_goes_on_while_earlier_ones_hang_but_not_beyond_its_bound():
         assert probe.in_flight == 8
         await probe.stop()
         assert probe.in_flight == 0
-        assert book.ledger.outcomes() == (0, 0, probe.sent)
+        assert book.log.outcomes() == (0, 0, probe.sent)
 
 
 def test_a_node_that_owes_an_answer_loses_its_turns():
@@ -109,7 +109,7 @@ async def one_owes_an_answer():
                 await asyncio.sleep(0.5)
             return WriteAttempt(WriteOutcome.REFUSED, "", node, 503)
 
-    book, fake = WriteBook(), OneHangs()
+    book, fake = HistoryRecorder(), OneHangs()
     nodes = tuple(f"http://127.0.0.1:{number}" for number in (1, 2, 3))
     now = asyncio.get_running_loop().time
     probe = WriteProbe(fake, book, lambda: book.stream.last_started, lambda: nodes, probe_s=0.02, clock=now)
@@ -122,7 +122,7 @@ async def one_owes_an_answer():
 
 async def test_no_live_node_no_write_and_off_means_off():
     async with Trio() as trio, client(trio) as http:
-        book = WriteBook()
+        book = HistoryRecorder()
         live: list[str] = []
         asked = 0
 
@@ -149,35 +149,35 @@ async def test_a_cancelled_stop_books_what_was_in_flight():
         async def attempt_put(self, *_):
             return await asyncio.Event().wait()
 
-    book = WriteBook()
+    book = HistoryRecorder()
     probe = WriteProbe(NeverAnswers(), book, lambda: None, lambda: ("http://127.0.0.1:1",), probe_s=0.1, timeout_s=-0.9)  # type: ignore[arg-type]
     probe.start()
     await until(lambda: probe.in_flight > 0)
     await probe.stop()
-    assert book.ledger.outcomes() == (0, 0, probe.sent)
+    assert book.log.outcomes() == (0, 0, probe.sent)
 
 
 @pytest.mark.parametrize("nobody_leads", [True, False])
 async def test_refusals_and_lies_are_booked_as_what_they_say(nobody_leads):
     async with Trio(rule=lambda *_: "unknown") as trio, client(trio) as http:
         trio.leader = None if nobody_leads else 1
-        book = WriteBook()
+        book = HistoryRecorder()
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.01)
         probe.start()
         await until(lambda: probe.sent > 5)
         await probe.stop()
-        assert book.ledger.outcomes() == ((0, probe.sent, 0) if nobody_leads else (0, 0, probe.sent))
+        assert book.log.outcomes() == ((0, probe.sent, 0) if nobody_leads else (0, 0, probe.sent))
 
 
 async def test_a_node_that_was_just_seen_to_lead_is_written_to_at_once():
     async with Trio() as trio, client(trio) as http:
-        book = WriteBook()
+        book = HistoryRecorder()
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=30.0)
         probe.nudge(trio.urls[0])
         assert probe.sent == 0, "it was not started"
         book.started(now())
         probe.start()
         probe.nudge(trio.urls[0])
-        await until(lambda: book.ledger.outcomes() == (1, 0, 0))
+        await until(lambda: book.log.outcomes() == (1, 0, 0))
         assert [node.puts for node in trio.nodes] == [1, 0, 0]
         await probe.stop()

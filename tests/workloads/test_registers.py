@@ -8,22 +8,15 @@ from random import Random
 
 import pytest
 
-from confman_tui.checks.durability.ledger import WriteBook
 from confman_tui.checks.reads.judgement import Promise, judge
+from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.core.clock import now
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.linearizability import linearizable
-from confman_tui.history.register import (
-    WRITER,
-    ReadOutcome,
-    RegisterPace,
-    RegisterRead,
-    RegisterWrite,
-    apply,
-    history_of,
-)
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.register import RegisterPace, apply, history_of, reader_name
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import ObserverOptions
@@ -66,8 +59,8 @@ class Registers:
     """An observer that writes and reads registers, and what it reported."""
 
     def __init__(self, nodes):
-        self.writes: list[RegisterWrite] = []
-        self.reads: list[RegisterRead] = []
+        self.writes: list[Operation] = []
+        self.reads: list[Operation] = []
         times = SharedWriteTimes()
         self.observer = Observer(
             ObserverOptions(
@@ -76,7 +69,7 @@ class Registers:
                 WatchPace(0.25, 0.25, 0.0),
                 registers=RegisterPace(registers=2, reads_per_s=25, writes_per_s=25),
             ),
-            WriteBook(times),
+            HistoryRecorder(times),
             times,
             lambda poll: None,
             on_trouble=lambda text: None,
@@ -84,13 +77,13 @@ class Registers:
         )
 
     def _take(self, operation):
-        if isinstance(operation, RegisterWrite):
+        if operation.kind is Kind.REGISTER_WRITE:
             self.writes.append(operation)
         else:
             self.reads.append(operation)
 
     def reads_by(self, client):
-        return [read for read in self.reads if read.client == client and read.outcome is ReadOutcome.OK]
+        return [read for read in self.reads if reader_name(read) == client and read.ok]
 
 
 @asynccontextmanager
@@ -107,11 +100,11 @@ async def registers(nodes, run_id):
 async def test_every_node_is_read_and_all_of_it_is_explained(demo):
     began = now()
     async with registers(demo.urls, "a1") as watched:
-        await until(lambda: all(len(watched.reads_by(client)) >= 15 for client in (WRITER, *demo.urls)))
+        await until(lambda: all(len(watched.reads_by(client)) >= 15 for client in ("writer", *demo.urls)))
         await watched.observer.stop_registers()
         known = len(watched.reads)
         assert {write.outcome for write in watched.writes[:-1]} == {WriteOutcome.ACKNOWLEDGED}
-        operations: list[RegisterWrite | RegisterRead] = [*watched.writes, *watched.reads]
+        operations: list[Operation] = [*watched.writes, *watched.reads]
         assert all(began < one.start <= one.end < now() for one in operations)
         assert [write.value for write in watched.writes] == list(range(1, len(watched.writes) + 1))
         assert len({write.key for write in watched.writes}) == 2
@@ -154,7 +147,7 @@ async def pause_the_leader(cluster, watched, run_id):
     watched.writes.clear()
     watched.reads.clear()
     watched.observer.start_registers(run_id)
-    await until(lambda: all(len(watched.reads_by(client)) >= 3 for client in (WRITER, *cluster.urls)))
+    await until(lambda: all(len(watched.reads_by(client)) >= 3 for client in ("writer", *cluster.urls)))
     paused = now()
     cluster.pause(leader)
     try:

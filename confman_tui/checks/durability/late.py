@@ -11,14 +11,14 @@ from collections.abc import Collection, Sequence
 from contextlib import aclosing
 from dataclasses import dataclass, field
 
-from confman_tui.checks.durability.ledger import WriteLedger
+from msgspec.structs import replace
+
 from confman_tui.checks.durability.node_reader import NodeReader, Reader
 from confman_tui.checks.durability.rules import KeyState, broken_key
 from confman_tui.checks.durability.slices import CHUNK, Slice, slices_of
+from confman_tui.history.log import OperationLog
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Breach, BrokenKey
-
-_REFUSED = WriteOutcome.REFUSED
 
 
 @dataclass(slots=True)
@@ -34,10 +34,10 @@ class LateReading:
 
 
 class LateWrites:
-    """The refused writes of all runs so far, in the ledger's form of 34 bytes each."""
+    """The refused writes of all runs so far."""
 
     def __init__(self) -> None:
-        self._ledger = WriteLedger()
+        self._log = OperationLog()
         self._known: set[str] = set()
         """``namespace/key`` of phantoms that were already counted."""
         self._payload_bytes = self._entries = 1
@@ -47,31 +47,31 @@ class LateWrites:
         """When the last of them ended, on the program's clock."""
 
     def __len__(self) -> int:
-        return len(self._ledger)
+        return self._log.count()
 
     async def take_in(
-        self, run: str, ledger: WriteLedger, payload_bytes: int, entries_before: int, phantoms: Collection[str]
+        self, run: str, log: OperationLog, payload_bytes: int, entries_before: int, phantoms: Collection[str]
     ) -> None:
         """Keep the refused writes of a run. Their values must all be different.
 
         Args:
             run: its name, unique among those whose results differ.
-            ledger: its writes.
+            log: its writes.
             payload_bytes: size of its values.
             entries_before: entries of the cluster before it.
             phantoms: ``namespace/key`` of those already known to exist.
         """
         self._known |= set(phantoms)
         self._payload_bytes = max(self._payload_bytes, payload_bytes)
-        self._entries = max(self._entries, entries_before + len(ledger))
-        for namespace in ledger.namespaces:
-            for number, write in enumerate(ledger.writes_that_ended(namespace, _REFUSED)):
+        self._entries = max(self._entries, entries_before + log.count())
+        for namespace in log.namespaces:
+            for number, write in enumerate(log.writes(namespace, WriteOutcome.REFUSED, WriteOutcome.NOT_SENT)):
                 if number % CHUNK == 0:
                     await asyncio.sleep(0)
                 # the field of the node holds the run, so that a phantom can be attributed to it
-                self._ledger.book(namespace, write.key, write.digest, write.started, write.ended, run, _REFUSED)
+                self._log.extend([replace(write, node=run)])
                 self.unread += 1
-                self.last_ended = max(self.last_ended, write.ended)
+                self.last_ended = max(self.last_ended, write.end)
 
     async def read(
         self,
@@ -90,11 +90,11 @@ class LateWrites:
             stop: set to end early.
             reading: gets the results as they are found.
         """
-        reading.total = len(self._ledger)
+        reading.total = self._log.count()
         reader = NodeReader(client, nodes, self._payload_bytes, stop)
-        others = self._entries // max(1, len(self._ledger.namespaces))
-        for namespace in self._ledger.namespaces:
-            async with aclosing(slices_of(self._ledger, namespace, None, others)) as works:
+        others = self._entries // max(1, len(self._log.namespaces))
+        for namespace in self._log.namespaces:
+            async with aclosing(slices_of(self._log, namespace, None, others)) as works:
                 async for work in works:
                     await self._read_slice(reader, work, configured, reading)
         if reading.read == reading.total:
@@ -115,7 +115,7 @@ class LateWrites:
                 self._known.add(name)
                 found[key] = broken_key(work.namespace, key, Breach.LATE_PHANTOM, configured, shown)
             reading.read += bool(shown) and all(node in shown for node in reader.nodes)
-        for number, write in enumerate(self._ledger.writes(work.namespace) if found else ()):
+        for number, write in enumerate(self._log.writes(work.namespace) if found else ()):
             if number % CHUNK == 0:
                 await asyncio.sleep(0)
             if (broken := found.pop(write.key, None)) is not None:

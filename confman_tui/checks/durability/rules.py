@@ -22,7 +22,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 
-from confman_tui.checks.durability.ledger import BookedWrite
+from confman_tui.history.operation import NO_VALUE, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Breach, BrokenKey, majority
 
@@ -50,7 +50,7 @@ class Demand:
     unknown, and must not have it if the write was certainly refused. A key that was written more than once must have
     the value of an acknowledged write that no later acknowledged one (started after its end) replaced, or that of a
     write with unknown outcome, which may have happened at any time. These are the linearizable histories of a register,
-    except for the order of concurrent writes.
+    except for the order of concurrent writes. A delete is a write of `NO_VALUE`.
     """
 
     outcome: WriteOutcome
@@ -68,25 +68,24 @@ class Demand:
 
     def see(self, digest: int | None) -> KeyState:
         """The state shown by a read; ``digest`` None: the key does not exist."""
-        if digest is not None:
-            if digest in self.allowed:
-                return KeyState.GOOD
-            if digest in self.forbidden:
-                return KeyState.PHANTOM
+        if (NO_VALUE if digest is None else digest) in self.allowed:
+            return KeyState.GOOD
+        if digest in self.forbidden:
+            return KeyState.PHANTOM
         if not self.must_exist:
             return KeyState.NOTHING
         return KeyState.ABSENT if digest is None else KeyState.OTHER
 
 
-def demand(writes: Iterable[BookedWrite]) -> Demand:
+def demand(writes: Iterable[Operation]) -> Demand:
     """Combine the requirements of all writes of one key."""
     every = tuple(writes)
     acknowledged = [write for write in every if write.outcome is WriteOutcome.ACKNOWLEDGED]
-    latest_start = max((write.started for write in acknowledged), default=0.0)
-    allowed = {write.digest for write in acknowledged if write.ended >= latest_start}
-    unknown = {write.digest for write in every if write.outcome is WriteOutcome.UNKNOWN}
-    written = {write.digest for write in acknowledged} | unknown
-    refused = {write.digest for write in every if write.outcome is WriteOutcome.REFUSED}
+    latest_start = max((write.start for write in acknowledged), default=0.0)
+    allowed = {write.value for write in acknowledged if write.end >= latest_start}
+    unknown = {write.value for write in every if write.outcome is WriteOutcome.UNKNOWN}
+    written = {write.value for write in acknowledged} | unknown
+    refused = {write.value for write in every} - {NO_VALUE}
     kind = WriteOutcome.ACKNOWLEDGED if acknowledged else WriteOutcome.UNKNOWN if unknown else WriteOutcome.REFUSED
     # tuples, because there are millions of these and nearly all have one digest
     return Demand(kind, tuple(allowed | unknown), tuple(refused - written))

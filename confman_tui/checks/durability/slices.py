@@ -9,9 +9,11 @@ import asyncio
 import random
 from collections.abc import AsyncGenerator, Iterable, Mapping
 from dataclasses import dataclass
+from itertools import chain
 
-from confman_tui.checks.durability.ledger import BookedWrite, WriteLedger
 from confman_tui.checks.durability.rules import Demand, demand
+from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
 SLICE_KEYS = 40_000
@@ -30,14 +32,14 @@ class Slice:
     """Estimated number of other entries in the namespace."""
 
 
-def choose(ledger: WriteLedger, sample: int) -> dict[str, set[int]]:
+def choose(log: OperationLog, sample: int) -> dict[str, set[int]]:
     """Positions of the chosen writes in each namespace: reservoir sampling, one reservoir for acknowledged writes and
     one for the others."""
     chance = random.Random()
     reservoirs: tuple[list[tuple[str, int]], list[tuple[str, int]]] = ([], [])
     met = [0, 0]
-    for namespace in ledger.namespaces:
-        for position, outcome in enumerate(ledger.each_outcome(namespace)):
+    for namespace in log.namespaces:
+        for position, outcome in enumerate(chain.from_iterable(log.outcome_columns(namespace))):
             kind = int(outcome != WriteOutcome.ACKNOWLEDGED)
             kept = reservoirs[kind]
             met[kind] += 1
@@ -52,17 +54,17 @@ def choose(ledger: WriteLedger, sample: int) -> dict[str, set[int]]:
 
 
 async def slices_of(
-    ledger: WriteLedger, namespace: str, positions: Iterable[int] | None, others: int
+    log: OperationLog, namespace: str, positions: Iterable[int] | None, others: int
 ) -> AsyncGenerator[Slice, None]:
     """The requirements of one namespace's writes, in slices of at most `SLICE_KEYS` keys, because millions at once
     would need gigabytes. All writes of one key are in the same slice."""
-    several = await _written_again(ledger, namespace)
-    entries = others + ledger.count(namespace) - sum(len(writes) - 1 for writes in several.values())
+    several = await _written_again(log, namespace)
+    entries = others + log.count(namespace) - sum(len(writes) - 1 for writes in several.values())
     chosen: set[str] | None = None
     if positions is not None:
         wanted = frozenset(positions)
         chosen = set()
-        for position, write in enumerate(ledger.writes(namespace)):
+        for position, write in enumerate(log.writes(namespace)):
             if position % CHUNK == 0:
                 await asyncio.sleep(0)
             if position in wanted:
@@ -73,7 +75,7 @@ async def slices_of(
             await asyncio.sleep(0)
         if chosen is None or key in chosen:
             demands[key] = demand(writes)
-    for number, write in enumerate(ledger.writes(namespace)):
+    for number, write in enumerate(log.writes(namespace)):
         if number % CHUNK == 0:
             await asyncio.sleep(0)
         if write.key in several or (chosen is not None and write.key not in chosen):
@@ -86,15 +88,15 @@ async def slices_of(
         yield Slice(namespace, demands, entries - len(demands))
 
 
-async def _written_again(ledger: WriteLedger, namespace: str) -> dict[str, list[BookedWrite]]:
+async def _written_again(log: OperationLog, namespace: str) -> dict[str, list[Operation]]:
     """All writes of keys that may have been written more than once, and of a few others.
 
     Runs usually write each key once, so a set of all keys would take hundreds of bytes per key to find nothing. A
     bitmap of the keys' hashes, with 32 bits per write, finds the same keys, and some 3 % of the others by chance.
     """
-    bits = 1 << max(10, (32 * ledger.count(namespace)).bit_length())
+    bits = 1 << max(10, (32 * log.count(namespace)).bit_length())
     bitmap, again = bytearray(bits >> 3), set[str]()
-    for number, write in enumerate(ledger.writes(namespace)):
+    for number, write in enumerate(log.writes(namespace)):
         if number % CHUNK == 0:
             await asyncio.sleep(0)
         place = hash(write.key) & (bits - 1)
@@ -104,8 +106,8 @@ async def _written_again(ledger: WriteLedger, namespace: str) -> dict[str, list[
         else:
             bitmap[place >> 3] |= mask
     del bitmap
-    found: dict[str, list[BookedWrite]] = {key: [] for key in again}
-    for number, write in enumerate(ledger.writes(namespace) if again else ()):
+    found: dict[str, list[Operation]] = {key: [] for key in again}
+    for number, write in enumerate(log.writes(namespace) if again else ()):
         if number % CHUNK == 0:
             await asyncio.sleep(0)
         if write.key in found:

@@ -15,13 +15,13 @@ from dataclasses import replace
 from typing import Literal, Protocol
 
 from confman_tui.checks.durability.amiss import Amiss
-from confman_tui.checks.durability.ledger import WriteLedger
 from confman_tui.checks.durability.node_reader import PAUSES_S, NodeReader, Reader
 from confman_tui.checks.durability.rules import KeyState, VerificationCounts, suspicious
 from confman_tui.checks.durability.slices import CHUNK, SLICE_KEYS, Slice, choose, slices_of
 from confman_tui.clients.leader_requests import Progress
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import Clock, now
+from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
@@ -52,7 +52,7 @@ class _AllInStep:
 
 async def verify(
     client: Reader,
-    ledger: WriteLedger,
+    log: OperationLog,
     nodes: Sequence[str],
     *,
     mode: Literal["all", "sample", "off"] = "all",
@@ -74,7 +74,7 @@ async def verify(
     Args:
         client: sends the reads. A namespace is listed, or read key by key if only few of its keys are needed, if the
             listing would exceed 256 MB, or if its values are blobs.
-        ledger: the run's writes.
+        log: the run's writes.
         nodes: base URLs of the nodes to read.
         mode: ``all`` writes; a ``sample``; or ``off``.
         sample: with mode ``sample``, how many acknowledged writes, and at most how many others, are chosen at random.
@@ -90,8 +90,8 @@ async def verify(
         phantoms: gets ``namespace/key`` of each phantom.
     """
     begun = clock()
-    counts, by_probe = ledger.outcomes(), ledger.outcomes(PROBE_NAMESPACE)[0]
-    if mode == "off" or not len(ledger):
+    counts, by_probe = log.outcomes(), log.outcomes(PROBE_NAMESPACE)[0]
+    if mode == "off" or not log.count():
         note = "not verified (--verify off)" if mode == "off" else "nothing to check: no write was recorded"
         configured = len(nodes) + len(without)
         return Verification(*counts, note=note, asked=mode != "off", by_probe=by_probe, nodes=configured)
@@ -103,9 +103,9 @@ async def verify(
         wait_s,
         progress,
     )
-    chosen = choose(ledger, sample) if mode == "sample" else None
-    run.total = sum(len(some) for some in chosen.values()) if chosen is not None else len(ledger)
-    await run.check_all(ledger, chosen, entries_before // max(1, len(ledger.namespaces)))
+    chosen = choose(log, sample) if mode == "sample" else None
+    run.total = sum(len(some) for some in chosen.values()) if chosen is not None else log.count()
+    await run.check_all(log, chosen, entries_before // max(1, len(log.namespaces)))
     await run.settle()
     if phantoms is not None:
         phantoms |= run.counts.phantoms
@@ -147,13 +147,13 @@ class _ReadBack:
     def _done(self) -> int:
         return self.counts.checked + len(self._amiss)
 
-    async def check_all(self, ledger: WriteLedger, chosen: Mapping[str, Collection[int]] | None, others: int) -> None:
+    async def check_all(self, log: OperationLog, chosen: Mapping[str, Collection[int]] | None, others: int) -> None:
         """Reads the writes of all namespaces, or only those at the chosen positions."""
-        for namespace in ledger.namespaces:
+        for namespace in log.namespaces:
             if self.over:
                 return
             positions: Iterable[int] | None = None if chosen is None else chosen.get(namespace, frozenset())
-            async with aclosing(slices_of(ledger, namespace, positions, others)) as works:
+            async with aclosing(slices_of(log, namespace, positions, others)) as works:
                 async for work in works:
                     await self.check(work)
                     if self.over:
@@ -247,7 +247,7 @@ class _ReadBack:
         )
 
     def result(self, outcomes: tuple[int, int, int], seconds: float) -> Verification:
-        """The result. ``outcomes``: numbers of acknowledged, refused and unknown writes in the ledger."""
+        """The result. ``outcomes``: numbers of acknowledged, refused and unknown writes in the log."""
         counts, nodes = self.counts, len(self.counts.configured)
         found = Verification(
             *outcomes,

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.history.register import ReadOutcome, RegisterRead
+from confman_tui.history.operation import Operation
 
 Stretch = tuple[float, float]
 
@@ -78,7 +78,7 @@ class ReadAvailability:
         self._nodes = tuple(nodes)
         self._patience_s = patience_s
         self._polls: dict[str, _Asker] = defaultdict(_Asker)
-        self._readers: dict[str, dict[str, _Asker]] = defaultdict(lambda: defaultdict(_Asker))
+        self._readers: dict[str, dict[int, _Asker]] = defaultdict(lambda: defaultdict(_Asker))
 
     def polled(self, poll: Poll) -> None:
         """A poll ended."""
@@ -87,10 +87,10 @@ class ReadAvailability:
         else:
             self._polls[poll.node].failed(poll.sent, refused=poll.kind is not PollKind.TIMEOUT)
 
-    def read(self, read: RegisterRead) -> None:
+    def read(self, read: Operation) -> None:
         """A read of a register ended."""
         reader = self._readers[read.node][read.client]
-        if read.outcome is ReadOutcome.REFUSED:
+        if not read.ok:
             reader.failed(read.start, refused=True)
         else:
             reader.served(read.end, 0.0)

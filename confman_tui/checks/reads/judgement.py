@@ -26,14 +26,8 @@ from enum import StrEnum
 
 from confman_tui.cluster.elections import Fault
 from confman_tui.history.linearizability import MOST_STEPS, linearizable
-from confman_tui.history.register import (
-    WRITER,
-    ReadOutcome,
-    RegisterRead,
-    RegisterWrite,
-    apply,
-    history_of,
-)
+from confman_tui.history.operation import Operation
+from confman_tui.history.register import GARBAGE, WRITER, apply, history_of, reader_name
 from confman_tui.history.write_outcome import WriteOutcome
 
 LEAST_READS = 20
@@ -127,12 +121,12 @@ class Circumstances:
     ready: bool = True
 
 
-CircumstancesOf = Callable[[RegisterRead], Circumstances]
+CircumstancesOf = Callable[[Operation], Circumstances]
 
 
 def judge(
-    writes: Sequence[RegisterWrite],
-    reads: Sequence[RegisterRead],
+    writes: Sequence[Operation],
+    reads: Sequence[Operation],
     circumstances: CircumstancesOf = lambda read: Circumstances(),
     *,
     least_reads: int = LEAST_READS,
@@ -150,7 +144,7 @@ def judge(
     broken: list[StaleRead] = []
     verdicts: list[bool | None] = []
     few = 0
-    by_key: dict[str, tuple[list[RegisterWrite], list[RegisterRead]]] = defaultdict(lambda: ([], []))
+    by_key: dict[str, tuple[list[Operation], list[Operation]]] = defaultdict(lambda: ([], []))
     for write in writes:
         by_key[write.key][0].append(write)
     for read in reads:
@@ -159,7 +153,7 @@ def judge(
         register = Register()
         for write in of_writes:
             register.add(write)
-        answered = sorted((read for read in of_reads if read.outcome is not ReadOutcome.REFUSED), key=_sent)
+        answered = sorted((read for read in of_reads if read.ok), key=_sent)
         broken += [one for read in answered if (one := register.broken_by(read, circumstances)) is not None]
         if len(answered) < least_reads:
             few += 1
@@ -169,13 +163,13 @@ def judge(
     return _verdict(writes, reads, sorted(broken, key=lambda one: one.at), verdicts, few, least_reads)
 
 
-def _sent(read: RegisterRead) -> float:
+def _sent(read: Operation) -> float:
     return read.start
 
 
 def _verdict(
-    writes: Sequence[RegisterWrite],
-    reads: Sequence[RegisterRead],
+    writes: Sequence[Operation],
+    reads: Sequence[Operation],
     broken: Sequence[StaleRead],
     verdicts: Sequence[bool | None],
     few: int,
@@ -186,7 +180,7 @@ def _verdict(
     by_node: dict[str, int] = defaultdict(int)
     for one in stale:
         by_node[one.node] += 1
-    refused = sum(read.outcome is ReadOutcome.REFUSED for read in reads)
+    refused = sum(not read.ok for read in reads)
     notes = []
     if not verdicts:
         notes.append("no register was read")
@@ -225,15 +219,15 @@ class Register:
         """``live``: the run goes on. What is larger than all values so far is that of a write that has not ended."""
         self._live = live
         self._largest = 0
-        self._by_value: dict[int, RegisterWrite] = {}
-        self._kept: list[RegisterWrite] = []
+        self._by_value: dict[int, Operation] = {}
+        self._kept: list[Operation] = []
         # One writer, one write after another: values and ends ascend together.
         self._ends: list[float] = []
         self._values: list[int] = []
         self._seen: dict[str, int] = {}
         """The largest value that each client has read."""
 
-    def add(self, write: RegisterWrite) -> None:
+    def add(self, write: Operation) -> None:
         """A write has ended; they come in their order."""
         self._by_value[write.value] = write
         self._largest = write.value
@@ -242,7 +236,7 @@ class Register:
             self._ends.append(write.end)
             self._values.append(write.value)
 
-    def broken_by(self, read: RegisterRead, circumstances: CircumstancesOf) -> StaleRead | None:
+    def broken_by(self, read: Operation, circumstances: CircumstancesOf) -> StaleRead | None:
         """The guarantee that a read broke, or None. Reads of one client must come in order, each after the writes that
         ended before it began."""
         if not self._may_be(read):
@@ -253,13 +247,13 @@ class Register:
             broke.append(Promise.FRESH)
             if read.client == WRITER:
                 broke.append(Promise.READ_YOUR_WRITES)
-        before = self._seen.get(read.client, 0)
+        before = self._seen.get(reader_name(read), 0)
         if read.value < before and self._is_settled(read.value):
             broke.append(Promise.MONOTONIC)
-        self._seen[read.client] = max(before, read.value)
+        self._seen[reader_name(read)] = max(before, read.value)
         return self._stale(read, before, tuple(broke), circumstances(read), overwriting) if broke else None
 
-    def _overwritten_by(self, value: int, before: float) -> RegisterWrite | None:
+    def _overwritten_by(self, value: int, before: float) -> Operation | None:
         """The write that certainly replaced this value, acknowledged before this moment."""
         if not self._is_settled(value):
             return None
@@ -271,9 +265,9 @@ class Register:
         write = self._by_value.get(value)
         return write is None or write.outcome is WriteOutcome.ACKNOWLEDGED
 
-    def _may_be(self, read: RegisterRead) -> bool:
+    def _may_be(self, read: Operation) -> bool:
         """Whether its value can have been written before the read ended."""
-        if read.outcome is ReadOutcome.WRONG:
+        if read.value == GARBAGE:
             return False
         if read.value == 0:
             return True
@@ -284,11 +278,11 @@ class Register:
 
     def _stale(
         self,
-        read: RegisterRead,
+        read: Operation,
         seen: int,
         broke: tuple[Promise, ...],
         circumstances: Circumstances,
-        overwriting: RegisterWrite | None,
+        overwriting: Operation | None,
     ) -> StaleRead:
         place = bisect_left(self._ends, read.start)
         newest = self._values[place - 1] if place else 0
@@ -298,10 +292,10 @@ class Register:
             age_s, uncertainty_s = read.start - overwriting.end + half, half
         return StaleRead(
             read.key,
-            read.client,
+            reader_name(read),
             read.node,
             read.start,
-            read.value,
+            0 if read.value == GARBAGE else read.value,
             max(seen, newest),
             broke,
             age_s,

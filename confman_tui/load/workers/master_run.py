@@ -14,7 +14,7 @@ import gevent
 from gevent.event import Event
 
 from confman_tui.core.clock import now
-from confman_tui.history.write_outcome import WriteObserver
+from confman_tui.history.operation import OperationSink
 from confman_tui.load.entries import take_token
 from confman_tui.load.locust_csv import CsvFiles
 from confman_tui.load.run import (
@@ -69,7 +69,7 @@ class DistributedRun:
         plan: RunPlan,
         board: TargetBoard,
         on_sample: Callable[[SecondSample], None],
-        observer: WriteObserver | None,
+        observer: OperationSink | None,
         master: Master,
     ) -> None:
         self._plan = plan

@@ -23,22 +23,18 @@ from msgspec import Meta
 
 from confman_tui import __version__
 from confman_tui.clients.tls import MACHINE_CAS
-from confman_tui.history.write_outcome import WriteObserver, WriteOutcome
+from confman_tui.history.operation import Operation, OperationSink
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.second import LONGEST_TEXT, Moment, Number, SecondCounts, Span, Text, Users
 from confman_tui.load.targets import Targets
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.values import MAX_RATE
 
-PROTOCOL = 9
+PROTOCOL = 10
 """To be raised by one whenever the form of a message changes."""
 
 MOST_WRITES = 2_000
 """Most writes in one report; a worker splits more into several."""
-Digest = Annotated[int, Meta(ge=0)]
-"""64 bits, which is what MessagePack has."""
-EndedWrite = tuple[Text, Text, Digest, Moment, Moment, Text, WriteOutcome, Moment | None]
-"""The arguments of `WriteObserver.ended`."""
 
 
 def plain(text: str, longest: int = LONGEST_TEXT) -> str:
@@ -104,14 +100,14 @@ class WritesReported(msgspec.Struct, frozen=True, tag=True):
 
     run: Number
     started: Annotated[list[Moment], Meta(max_length=MOST_WRITES)]
-    ended: Annotated[list[EndedWrite], Meta(max_length=MOST_WRITES)]
+    ended: Annotated[list[Operation], Meta(max_length=MOST_WRITES)]
 
-    def replay(self, observer: WriteObserver) -> None:
+    def replay(self, observer: OperationSink) -> None:
         """Pass the writes on to an observer."""
         for at in self.started:
             observer.started(at)
         for write in self.ended:
-            observer.ended(*write)
+            observer.ended(write)
 
 
 class Pulse(msgspec.Struct, frozen=True, tag=True):
@@ -225,29 +221,19 @@ from_master = msgspec.msgpack.Decoder(FromMaster).decode
 
 
 class WriteBatch:
-    """Implements `WriteObserver` in a worker: keeps the writes until they are taken, some times a second."""
+    """Implements `OperationSink` in a worker: keeps the writes until they are taken, some times a second."""
 
     def __init__(self) -> None:
         self._started: list[float] = []
-        self._ended: list[EndedWrite] = []
+        self._ended: list[Operation] = []
 
     def started(self, at: float) -> None:
-        """See `WriteObserver`."""
+        """See `OperationSink`."""
         self._started.append(at)
 
-    def ended(
-        self,
-        namespace: str,
-        key: str,
-        digest: int,
-        started: float,
-        ended: float,
-        node: str,
-        outcome: WriteOutcome,
-        intended: float | None = None,
-    ) -> None:
-        """See `WriteObserver`."""
-        self._ended.append((namespace, key, digest, started, ended, node, outcome, intended))
+    def ended(self, operation: Operation) -> None:
+        """See `OperationSink`."""
+        self._ended.append(operation)
 
     @property
     def empty(self) -> bool:
@@ -260,14 +246,9 @@ class WriteBatch:
         starts, self._started = self._started[:MOST_WRITES], self._started[MOST_WRITES:]
         most = 0 if self._started else MOST_WRITES
         ends, self._ended = self._ended[:most], self._ended[most:]
-        return WritesReported(
-            run,
-            [at + offset_s for at in starts],
-            [
-                (
-                    *(namespace, key, digest, began + offset_s, ended + offset_s, node, outcome),
-                    None if intended is None else intended + offset_s,
-                )
-                for namespace, key, digest, began, ended, node, outcome, intended in ends
-            ],
-        )
+        return WritesReported(run, [at + offset_s for at in starts], [_shifted(one, offset_s) for one in ends])
+
+
+def _shifted(one: Operation, offset_s: float) -> Operation:
+    due = None if one.due is None else one.due + offset_s
+    return msgspec.structs.replace(one, start=one.start + offset_s, end=one.end + offset_s, due=due)

@@ -14,6 +14,7 @@ from math import inf
 
 from locust.stats import bucket_response_time
 
+from confman_tui.history.operation import Kind
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.second import LONGEST_TEXT, MOST_REQUESTS, SecondCounts
 from confman_tui.load.workers.envelope import Stats
@@ -91,14 +92,14 @@ class ReportsOfWorker:
         least, most, known = began - CLOCKS_S, at + CLOCKS_S, {"", *nodes}
         if not all(least <= moment <= most for moment in message.started):
             raise Implausible("a write of another time")
-        for namespace, key, _digest, started, ended, node, _outcome, intended in message.ended:
+        for one in message.ended:
             if not (
-                least <= started <= ended <= most and (intended is None or least <= intended <= started + CLOCKS_S)
+                least <= one.start <= one.end <= most and (one.due is None or least <= one.due <= one.start + CLOCKS_S)
             ):
                 raise Implausible("a write of another time")
-            if namespace not in self._namespaces or self._key(key) is None:
+            if one.kind is not Kind.PUT or one.namespace not in self._namespaces or self._key(one.key) is None:
                 raise Implausible("a write that was not its own")
-            if node not in known:
+            if one.node not in known:
                 raise Implausible("a write to a node that is not the run's")
 
     def stats(self, report: Stats, lasted_s: float) -> None:

@@ -12,6 +12,7 @@ from gevent.event import Event
 from locust.exception import RPCError
 
 from confman_tui.core.clock import now
+from confman_tui.history.operation import Operation
 from confman_tui.load import context, locust_hacks
 from confman_tui.load.cpu_wait import waited_s
 from confman_tui.load.recorder import Recorder
@@ -103,13 +104,13 @@ class WorkerRun(Run):
     # -- the observer of the users' writes
 
     def started(self, at: float) -> None:
-        """See `WriteObserver`."""
+        """See `OperationSink`."""
         self._batch.started(at)
         self._written.set()
 
-    def ended(self, *write: Any) -> None:
-        """See `WriteObserver`."""
-        self._batch.ended(*write)
+    def ended(self, operation: Operation) -> None:
+        """See `OperationSink`."""
+        self._batch.ended(operation)
         self._written.set()
 
     def trouble(self, what: str) -> None:

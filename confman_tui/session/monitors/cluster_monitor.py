@@ -12,7 +12,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Protocol
 
-from confman_tui.checks.durability.ledger import WriteBook, WriteLedger
+from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.api import NotConfmanError
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import short_names
@@ -25,7 +25,8 @@ from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.shared_times import SharedWriteTimes
-from confman_tui.history.register import Operation
+from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import Operation
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import ObserverOptions
 from confman_tui.session.events import (
@@ -122,7 +123,7 @@ class Monitor:
         self._clock = clock
         self.machine = ViewMachine(self.nodes)
         write_times = SharedWriteTimes()
-        self.book = WriteBook(write_times, self._on_load_trouble)
+        self.book = HistoryRecorder(write_times, self._on_load_trouble)
         self.pace = options.pace
         self.metrics = MetricsHistory()
         self.observer = Observer(
@@ -268,15 +269,15 @@ class Monitor:
         self._book(True)
         self.observer.scrape_all()
 
-    def stop_booking(self) -> WriteLedger:
+    def stop_booking(self) -> OperationLog:
         """End the recording, and return the writes since `start_booking`. The probe continues, but overwrites a single
         key, since its writes are not verified any more."""
         return self._book(False)
 
-    def _book(self, booking: bool) -> WriteLedger:
+    def _book(self, booking: bool) -> OperationLog:
         self.booking = booking
         self.observer.book(booking)
-        return self.book.hand_over_ledger()
+        return self.book.take_log()
 
     # -- what comes in
 

@@ -19,7 +19,7 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.node_return import NodeReturn
 from confman_tui.faults.return_meter import ReturnMeter
-from confman_tui.history.register import Operation, RegisterRead
+from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import SecondSample
 from confman_tui.session.events import (
     ElectionAdvanced,
@@ -81,7 +81,7 @@ class IncidentTracker:
 
     def _on_register(self, operation: Operation) -> None:
         self._returns.operation(operation)
-        if self.availability is not None and isinstance(operation, RegisterRead):
+        if self.availability is not None and operation.kind is Kind.REGISTER_READ:
             self.availability.read(operation)
 
     def on_view(self, view: ClusterView) -> None:

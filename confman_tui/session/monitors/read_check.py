@@ -23,7 +23,8 @@ from confman_tui.checks.reads.judgement import (
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.clock import Clock
-from confman_tui.history.register import Operation, ReadOutcome, RegisterPace, RegisterRead, RegisterWrite
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.register import RegisterPace
 from confman_tui.session.events import ReadsJudged, RegistersRead, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
@@ -67,8 +68,8 @@ class ReadCheck:
         self._faults = faults
         self._emit = emit
         self._clock = clock
-        self._writes: list[RegisterWrite] = []
-        self._reads: list[RegisterRead] = []
+        self._writes: list[Operation] = []
+        self._reads: list[Operation] = []
         self._unready: set[tuple[str, float]] = set()
         """Node and time of the reads that were sent to a node that was not ready."""
         self._dropped = 0
@@ -130,21 +131,21 @@ class ReadCheck:
             return
         if len(self._writes) + len(self._reads) >= MOST_OPERATIONS:
             self._dropped += 1
-        elif isinstance(operation, RegisterWrite):
+        elif operation.kind is Kind.REGISTER_WRITE:
             self._writes.append(operation)
         else:
             self._reads.append(operation)
-        if isinstance(operation, RegisterWrite):
+        if operation.kind is Kind.REGISTER_WRITE:
             self._registers[operation.key].add(operation)
         else:
             self._look_at(operation)
 
-    def _look_at(self, read: RegisterRead) -> None:
+    def _look_at(self, read: Operation) -> None:
         if self._monitor.view.node(read.node).state is NodeState.NOT_READY:
             self._unready.add((read.node, read.start))
         slot = floor(read.start * SLOTS_PER_SECOND) / SLOTS_PER_SECOND
         broken = None
-        if read.outcome is ReadOutcome.REFUSED:
+        if not read.ok:
             self._slots[slot]["refused"] += 1
         else:
             broken = self._registers[read.key].broken_by(read, self._circumstances())
@@ -178,7 +179,7 @@ class ReadCheck:
         before, first of all to one of its own node."""
         faults, unready = tuple(self._faults()), self._unready
 
-        def of_read(read: RegisterRead) -> Circumstances:
+        def of_read(read: Operation) -> Circumstances:
             at, node = read.start, read.node
             standing: dict[str, tuple[Fault, float]] = {}
             for fault in faults:

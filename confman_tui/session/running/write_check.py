@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import contextlib
 
-from confman_tui.checks.durability.ledger import WriteLedger
 from confman_tui.checks.durability.verification import verify
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.caught_up import Behind, CatchUp, awaited
 from confman_tui.cluster.states import ClusterView
+from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.saving.run_recorder import ScenarioRun
@@ -19,17 +19,17 @@ from confman_tui.session.target.dataset import Progress
 from confman_tui.settings.fault_kinds import AWAY, CUT_OFF, HURTING
 
 
-async def verify_run(session: Session, run: ScenarioRun, ledger: WriteLedger) -> Verification:
+async def verify_run(session: Session, run: ScenarioRun, log: OperationLog) -> Verification:
     """Read the run's acknowledged writes back from every node that answers, after waiting for nodes that are behind
     (see `awaited`), and keep the refused ones to read them once more later. Nodes that don't answer, and those cut off
     by this program, are left out, and the result names them."""
     cluster, settings, phantoms = session.cluster, session.settings, set[str]()
     standing = _Standing(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
-    wanted = settings.verify.mode != "off" and len(ledger)
-    absent = await _wait_for_all_caught_up(session, standing, f"{len(ledger)} writes") if wanted else ()
+    wanted = settings.verify.mode != "off" and log.count()
+    absent = await _wait_for_all_caught_up(session, standing, f"{log.count()} writes") if wanted else ()
     verification = await verify(
         cluster.client,
-        ledger,
+        log,
         [node for node in cluster.nodes if node not in {one.node for one in absent}],
         mode=settings.verify.mode,
         sample=settings.verify.sample,
@@ -44,7 +44,7 @@ async def verify_run(session: Session, run: ScenarioRun, ledger: WriteLedger) ->
         phantoms=phantoms,
     )
     if verification.asked and session.late is not None:
-        await session.late.keep(run, ledger, phantoms)
+        await session.late.keep(run, log, phantoms)
     session.emit(VerificationEnded(run.name, verification))
     return verification
 

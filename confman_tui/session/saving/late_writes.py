@@ -10,8 +10,8 @@ import contextlib
 from collections.abc import Callable, Sequence
 
 from confman_tui.checks.durability.late import LateReading, LateWrites
-from confman_tui.checks.durability.ledger import WriteLedger
 from confman_tui.core.clock import Clock
+from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import BrokenKey
 from confman_tui.session.events import LateWritesFound, Level, NoticeGiven, Phase, PhaseChanged, Sink
 from confman_tui.session.saving.run_recorder import ScenarioRun
@@ -45,9 +45,9 @@ class LateCheck:
         self._runs: dict[str, ScenarioRun] = {}
         self._found: dict[str, list[BrokenKey]] = {}
 
-    async def keep(self, run: ScenarioRun, ledger: WriteLedger, phantoms: set[str]) -> None:
+    async def keep(self, run: ScenarioRun, log: OperationLog, phantoms: set[str]) -> None:
         """Keep the refused writes of a run that was just verified. ``phantoms``: those already found."""
-        await self._writes.take_in(run.stem, ledger, run.plan.payload_bytes, run.entries_before, phantoms)
+        await self._writes.take_in(run.stem, log, run.plan.payload_bytes, run.entries_before, phantoms)
         if len(self._writes):
             self._runs[run.stem] = run
 

@@ -3,21 +3,22 @@
 import asyncio
 
 from confman_tui.checks.durability.late import LateReading, LateWrites
-from confman_tui.checks.durability.ledger import WriteLedger
 from confman_tui.clients.client import ConfmanClient
+from confman_tui.history.log import OperationLog
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.history.write_verdict import Breach
+from tests.support.operations import put
 from tests.support.three_servers import Trio
 
 SPACES = ("bench-small-000", "bench-small-001")
 
 
 def ledger_of(*outcomes, first=0):
-    ledger = WriteLedger()
+    log = OperationLog()
     for number, outcome in enumerate(outcomes, start=first):
         key = f"key-{number:012x}"
-        ledger.book(SPACES[number % 2], key, value_digest(f"value {number}"), 1.0, 2.0 + number, "n", outcome)
-    return ledger
+        log.extend([put(SPACES[number % 2], key, value_digest(f"value {number}"), 1.0, 2.0 + number, "n", outcome)])
+    return log
 
 
 def appears(trio, number, *nodes, value=""):

@@ -11,13 +11,16 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.durability import node_reader, slices
 from confman_tui.checks.durability import verification as verify_module
-from confman_tui.checks.durability.ledger import BookedWrite, WriteBook, WriteLedger
 from confman_tui.checks.durability.rules import KeyState, demand
 from confman_tui.checks.durability.verification import verify
+from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.clock import now
+from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.history.write_verdict import Breach, UnreadNode
+from tests.support.operations import put
 from tests.support.three_servers import Trio
 
 NAMESPACES = ("bench-small-000", "bench-small-001")
@@ -25,13 +28,13 @@ NAMESPACES = ("bench-small-000", "bench-small-001")
 
 async def load(trio, http, writes=30, timeout_s=2.0):
     """This many writes through the client, in turn to each node and namespace, booked as a run books them."""
-    book = WriteBook()
+    book = HistoryRecorder()
     for number in range(writes):
         namespace, key, value = NAMESPACES[number % len(NAMESPACES)], f"key-{number:012x}", secrets.token_hex(32)
         begun = now()
         book.started(begun)
         attempt = await http.attempt_put(trio.urls[number % 3], namespace, key, value, timeout_s)
-        book.ended(namespace, key, value_digest(value), begun, now(), attempt.node, attempt.outcome)
+        book.ended(put(namespace, key, value_digest(value), begun, now(), attempt.node, attempt.outcome))
     return book
 
 
@@ -43,7 +46,7 @@ async def verified(harm, rule=None, reread_s=0.3, **options):
     async with Trio(rule) as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         harm(trio)
-        return await verify(http, book.ledger, trio.urls, reread_s=reread_s, **options)  # type: ignore[arg-type]
+        return await verify(http, book.log, trio.urls, reread_s=reread_s, **options)  # type: ignore[arg-type]
 
 
 def delayed(seconds, trio):
@@ -141,12 +144,12 @@ def nth(number, verdict, keep):
 async def test_unknown_and_present_is_recovered_and_absent_is_nothing(verdict):
     async with Trio(nth(5, verdict, keep=True)) as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, timeout_s=2.0)
-        result = await verify(http, book.ledger, trio.urls, reread_s=0.2)
+        result = await verify(http, book.log, trio.urls, reread_s=0.2)
     assert (result.acknowledged, result.unknown, result.recovered, result.lost) == (29, 1, 1, 0)
     assert result.passed
     async with Trio(nth(5, verdict, keep=False)) as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, timeout_s=2.0)
-        result = await verify(http, book.ledger, trio.urls, reread_s=0.2)
+        result = await verify(http, book.log, trio.urls, reread_s=0.2)
     assert (result.unknown, result.recovered, result.lost, result.stale) == (1, 0, 0, 0)
 
 
@@ -185,7 +188,7 @@ async def test_no_acknowledged_write_is_nothing_to_judge():
     assert not result.passed
     assert "nothing to check" in result.note
     async with Trio() as trio, ConfmanClient("x", nodes=trio.urls) as http:
-        result = await verify(http, WriteLedger(), trio.urls)
+        result = await verify(http, OperationLog(), trio.urls)
     assert not result.passed
     assert "nothing to check" in result.note
 
@@ -193,29 +196,29 @@ async def test_no_acknowledged_write_is_nothing_to_judge():
 async def test_off_reads_nothing_and_a_sample_reads_its_number():
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
-        off = await verify(http, book.ledger, trio.urls, mode="off")
+        off = await verify(http, book.log, trio.urls, mode="off")
         assert sum(node.listings + node.reads for node in trio.nodes) == 0
         assert (off.acknowledged, off.checked) == (30, 0)
         assert (off.judged, off.missed) == (False, False)
-        some = await verify(http, book.ledger, trio.urls, mode="sample", sample=7)
+        some = await verify(http, book.log, trio.urls, mode="sample", sample=7)
         assert (some.acknowledged, some.checked) == (30, 7)
         for number in range(30):
             trio.lose(*lost_at(number), 0, 1, 2)
-        some = await verify(http, book.ledger, trio.urls, mode="sample", sample=7, reread_s=0.1)
+        some = await verify(http, book.log, trio.urls, mode="sample", sample=7, reread_s=0.1)
         assert some.lost == some.checked == 7
-        many = await verify(http, book.ledger, trio.urls, mode="sample", sample=1000, reread_s=0.1)
+        many = await verify(http, book.log, trio.urls, mode="sample", sample=1000, reread_s=0.1)
         assert many.lost == 30
 
 
 async def test_the_cheaper_way_is_taken():
     async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, writes=6)
-        await verify(http, book.ledger, trio.urls)
+        await verify(http, book.log, trio.urls)
         assert [node.listings for node in trio.nodes] == [2, 2, 2]
         assert [node.reads for node in trio.nodes] == [0, 0, 0]
-        await verify(http, book.ledger, trio.urls, entries_before=10_000)
+        await verify(http, book.log, trio.urls, entries_before=10_000)
         assert [node.reads for node in trio.nodes] == [6, 6, 6]
-        await verify(http, book.ledger, trio.urls, payload_bytes=70_000)
+        await verify(http, book.log, trio.urls, payload_bytes=70_000)
         assert [node.listings for node in trio.nodes] == [2, 2, 2]
         assert [node.reads for node in trio.nodes] == [12, 12, 12]
 
@@ -228,22 +231,22 @@ async def test_a_node_that_answers_again_is_waited_for_and_one_that_does_not_is_
         book = await load(trio, http)
         trio.nodes[1].down = True
         asyncio.get_running_loop().call_later(0.3, setattr, trio.nodes[1], "down", False)
-        assert (await verify(http, book.ledger, trio.urls)).note == ""
+        assert (await verify(http, book.log, trio.urls)).note == ""
         trio.nodes[1].down = True
-        result = await verify(http, book.ledger, trio.urls)
+        result = await verify(http, book.log, trio.urls)
         assert trio.urls[1] in result.note
         assert [one.node for one in result.without] == [trio.urls[1]]
         assert (result.checked, result.lost) == (30, 0)
         assert (result.nodes_read, result.nodes, result.passed) == (2, 3, True)
         trio.lose(*lost_at(3), 0)
-        assert (await verify(http, book.ledger, trio.urls, reread_s=0.1)).diverged == 1
+        assert (await verify(http, book.log, trio.urls, reread_s=0.1)).diverged == 1
         trio.lose(*lost_at(3), 0, 2)
-        result = await verify(http, book.ledger, trio.urls, reread_s=0.1)
+        result = await verify(http, book.log, trio.urls, reread_s=0.1)
         assert result.lost == 1
         assert list(result.broken[0].holds.values()) == ["nothing", "not read", "nothing"]
         for node in trio.nodes:
             node.down = True
-        result = await verify(http, book.ledger, trio.urls)
+        result = await verify(http, book.log, trio.urls)
         assert (result.checked, result.lost) == (0, 0)
         assert not result.judged
         assert (result.missed, result.unread, result.nodes_read, result.nodes) == (True, 30, 0, 3)
@@ -275,18 +278,18 @@ async def test_writes_that_stand_on_one_of_three_nodes_are_not_judged_while_the_
         for number in range(30):
             trio.lose(*lost_at(number), 1, 2)
         gone = [UnreadNode(node, "refused for 9 s") for node in trio.urls[1:]]
-        result = await verify(http, book.ledger, trio.urls[:1], without=gone, reread_s=0.1)
+        result = await verify(http, book.log, trio.urls[:1], without=gone, reread_s=0.1)
         assert (result.checked, result.lost, result.diverged, result.unproven) == (30, 0, 0, 30)
         assert (result.nodes_read, result.nodes) == (1, 3)
         assert (result.judged, result.passed, result.failed, result.missed) == (False, False, False, True)
         assert result.note.endswith("1 of 3 nodes were read, which is not a majority")
         # what one node alone shows is enough for what is wrong on it
         trio.lose(*lost_at(3), 0)
-        result = await verify(http, book.ledger, trio.urls[:1], without=gone, reread_s=0.1)
+        result = await verify(http, book.log, trio.urls[:1], without=gone, reread_s=0.1)
         assert (result.diverged, result.unproven, result.failed, result.missed) == (1, 29, True, True)
         # of four nodes two are no majority either
         more = [*gone, UnreadNode("http://127.0.0.1:1", "refused")]
-        result = await verify(http, book.ledger, trio.urls[1:], without=more[1:], reread_s=0.1)
+        result = await verify(http, book.log, trio.urls[1:], without=more[1:], reread_s=0.1)
         assert (result.nodes_read, result.nodes, result.judged) == (2, 4, False)
 
 
@@ -297,7 +300,7 @@ async def test_writes_missing_on_a_node_that_is_behind_are_not_caught_up_and_it_
         trio.lose(*lost_at(3), 2)
         trio.lose(*lost_at(4), 1, 2)
         # Of the two others one lacks the second key, which differs there for good.
-        result = await verify(http, book.ledger, trio.urls, reread_s=0.1, standing=Behind(late))
+        result = await verify(http, book.log, trio.urls, reread_s=0.1, standing=Behind(late))
         assert (result.checked, result.lost, result.diverged, result.not_caught_up) == (30, 0, 1, 1)
         assert (result.judged, result.failed) == (False, True)
         assert result.without == (UnreadNode(late, "not ready for 30 s"),)
@@ -305,15 +308,15 @@ async def test_writes_missing_on_a_node_that_is_behind_are_not_caught_up_and_it_
         assert result.note.startswith(f"checked without :{port} (not ready for 30 s); 1 acknowledged writes differ")
         assert list(result.broken[0].holds.values()) == ["as written", "nothing", "nothing (not caught up)"]
         # Nothing is amiss on it: what it shows counts, behind or not.
-        good = await verify(http, book.ledger, trio.urls[:1], reread_s=0.1, standing=Behind(trio.urls[0]))
+        good = await verify(http, book.log, trio.urls[:1], reread_s=0.1, standing=Behind(trio.urls[0]))
         assert (good.checked, good.without, good.passed) == (30, (), True)
         # It is left out from the beginning.
         left_out = (UnreadNode(late, "refused for 30 s"),)
         trio.nodes[2].reads = trio.nodes[2].listings = 0
-        result = await verify(http, book.ledger, trio.urls[:2], reread_s=0.1, without=left_out)
+        result = await verify(http, book.log, trio.urls[:2], reread_s=0.1, without=left_out)
         assert (result.diverged, result.without) == (1, left_out)
         assert (trio.nodes[2].reads, trio.nodes[2].listings) == (0, 0)
-        result = await verify(http, book.ledger, (), without=left_out)
+        result = await verify(http, book.log, (), without=left_out)
         assert not result.judged
         assert (result.lost, result.without) == (0, left_out)
         assert result.note.startswith(f"not read: :{port} (refused for 30 s); no node was left")
@@ -325,12 +328,12 @@ async def test_a_node_that_is_behind_is_waited_for_and_then_has_all_its_time_to_
         late = trio.urls[2]
         trio.delay(*lost_at(3), 0.8, 2)
         standing = Behind(late, 2, worth=True)  # the first two looks: longer than what it may differ while in step
-        result = await verify(http, book.ledger, trio.urls, reread_s=0.7, wait_s=60.0, standing=standing)
+        result = await verify(http, book.log, trio.urls, reread_s=0.7, wait_s=60.0, standing=standing)
         assert (result.stale, result.diverged, result.not_caught_up, result.passed) == (1, 0, 0, True)
         # it never comes back: no longer than it is waited for
         trio.lose(*lost_at(3), 2)
         standing = Behind(late, worth=True)
-        result = await verify(http, book.ledger, trio.urls, reread_s=0.1, wait_s=0.3, standing=standing)
+        result = await verify(http, book.log, trio.urls, reread_s=0.1, wait_s=0.3, standing=standing)
         assert (result.diverged, result.not_caught_up, result.missed) == (0, 1, True)
 
 
@@ -349,7 +352,7 @@ async def test_progress_is_reported_and_a_stop_returns_partial_results(monkeypat
             if done >= 200:
                 stop.set()
 
-        result = await verify(http, book.ledger, trio.urls, progress=progress, stop=stop, reread_s=0.1)
+        result = await verify(http, book.log, trio.urls, progress=progress, stop=stop, reread_s=0.1)
         assert {total for _, total in reports} == {300}
         assert [done for done, _ in reports] == sorted(done for done, _ in reports)
         assert 150 <= result.checked < 300
@@ -364,7 +367,7 @@ async def test_writes_that_a_stop_kept_from_being_reread_are_not_lost():
         trio.lose(*lost_at(3), 0, 1, 2)
         stop = asyncio.Event()
         asyncio.get_running_loop().call_later(0.5, stop.set)
-        result = await verify(http, book.ledger, trio.urls, stop=stop, reread_s=60.0)
+        result = await verify(http, book.log, trio.urls, stop=stop, reread_s=60.0)
         assert (result.lost, result.judged, result.failed) == (0, False, False)
         assert result.unread == 30 - result.checked > 0
 
@@ -375,7 +378,7 @@ async def test_many_writes_are_judged_in_slices_from_a_listing_each(monkeypatch)
         book = await load(trio, http, writes=50)
         trio.lose(*lost_at(3), 0, 1)
         trio.lose(*lost_at(49), 0, 1, 2)
-        result = await verify(http, book.ledger, trio.urls, reread_s=0.1)
+        result = await verify(http, book.log, trio.urls, reread_s=0.1)
         assert (result.checked, result.lost) == (50, 2)
         assert {key.rpartition("/")[2] for key in result.lost_keys} == {lost_at(3)[1], lost_at(49)[1]}
         first_look = 2 * 3  # 25 writes in each of two namespaces
@@ -383,24 +386,26 @@ async def test_many_writes_are_judged_in_slices_from_a_listing_each(monkeypatch)
 
 
 @given(
-    st.lists(st.tuples(st.sampled_from("abcdef0123456789"), st.integers(1, 3), st.sampled_from(list(WriteOutcome)))),
+    st.lists(
+        st.tuples(st.sampled_from("abcdef0123456789"), st.integers(1, 3), st.sampled_from(list(WriteOutcome)[:3]))
+    ),
     st.integers(1, 5),
     st.one_of(st.none(), st.sets(st.integers(0, 30))),
 )
 def test_slices_hold_each_key_once_with_all_its_writes(writes, size, positions):
     """However the keys repeat, and though the bitmap that finds repeated ones errs for some."""
-    ledger = WriteLedger()
-    by_key: dict[str, list[BookedWrite]] = {}
+    log = OperationLog()
+    by_key: dict[str, list[Operation]] = {}
     for number, (letter, digest, outcome) in enumerate(writes):
-        booked = BookedWrite(f"key-{letter * 12}", digest, float(number), number + 0.5, "n", outcome)
+        booked = put("ns", f"key-{letter * 12}", digest, float(number), number + 0.5, "n", outcome)
         by_key.setdefault(booked.key, []).append(booked)
-        ledger.book("ns", booked.key, digest, booked.started, booked.ended, "n", outcome)
+        log.extend([put("ns", booked.key, digest, booked.start, booked.end, "n", outcome)])
     wanted = set(by_key)
     if positions is not None:
         wanted = {f"key-{letter * 12}" for number, (letter, _, _) in enumerate(writes) if number in positions}
 
     async def pieces():
-        return [work async for work in slices.slices_of(ledger, "ns", positions, 100)]
+        return [work async for work in slices.slices_of(log, "ns", positions, 100)]
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(slices, "SLICE_KEYS", size)
@@ -411,10 +416,10 @@ def test_slices_hold_each_key_once_with_all_its_writes(writes, size, positions):
     assert all(work.others + len(work.demands) == 100 + len(by_key) for work in works)
 
 
-outcomes = st.sampled_from(list(WriteOutcome))
+outcomes = st.sampled_from(list(WriteOutcome)[:3])
 one_key = st.lists(
     st.builds(
-        lambda digest, start, length, outcome: BookedWrite("k", digest, start, start + length, "n", outcome),
+        lambda digest, start, length, outcome: put("ns", "k", digest, start, start + length, "n", outcome),
         st.integers(1, 4),
         st.integers(0, 20).map(float),
         st.integers(0, 5).map(float),
@@ -425,7 +430,7 @@ one_key = st.lists(
 )
 
 
-@example([BookedWrite("k", n, 3.0 * n, 3.0 * n + 1, "n", WriteOutcome.ACKNOWLEDGED) for n in (1, 2)], 1)
+@example([put("ns", "k", n, 3.0 * n, 3.0 * n + 1, "n", WriteOutcome.ACKNOWLEDGED) for n in (1, 2)], 1)
 @given(one_key, st.one_of(st.none(), st.integers(1, 5)))
 def test_possible_values_are_those_that_some_order_of_the_writes_leaves(writes, shown):
     """Against all orders in which the writes can have happened, each between its start and its end (or, unknown, at
@@ -437,14 +442,14 @@ def test_possible_values_are_those_that_some_order_of_the_writes_leaves(writes, 
     for last in writes:
         if last.outcome in (WriteOutcome.REFUSED, WriteOutcome.NOT_SENT):
             continue
-        after = [other for other in acknowledged if other is not last and other.started > last.ended]
+        after = [other for other in acknowledged if other is not last and other.start > last.end]
         if last.outcome is WriteOutcome.UNKNOWN or not after:
-            possible.add(last.digest)
+            possible.add(last.value)
     seen = demand(writes).see(shown)
     if shown in possible:
         assert seen in (KeyState.GOOD, KeyState.NOTHING)
     elif acknowledged:
         assert seen in (KeyState.ABSENT if shown is None else KeyState.OTHER, KeyState.PHANTOM)
     else:
-        refused = {write.digest for write in writes if write.outcome is WriteOutcome.REFUSED}
+        refused = {write.value for write in writes if write.outcome is WriteOutcome.REFUSED}
         assert (seen is KeyState.PHANTOM) == (shown in refused)

@@ -4,7 +4,8 @@ import pytest
 
 from confman_tui.checks.reads.availability import Basis, ReadAvailability
 from confman_tui.cluster.states import PollKind
-from confman_tui.history.register import ReadOutcome, RegisterRead
+from confman_tui.history.write_outcome import WriteOutcome
+from tests.support.operations import register_read
 from tests.support.timelines import NODES, answer, failure
 
 A, B, C = NODES
@@ -46,10 +47,10 @@ def test_silence_counts_once_a_reader_has_given_up(until, unserved):
 def test_a_node_that_answers_polls_and_refuses_reads_is_counted():
     found = polled({A: (12.5, 14.0, PollKind.REFUSED)})
     for number in range(20):
-        outcome = ReadOutcome.REFUSED if 10 <= number < 13 else ReadOutcome.OK
+        outcome = WriteOutcome.REFUSED if 10 <= number < 13 else WriteOutcome.ACKNOWLEDGED
         for node in NODES:
-            kept = outcome if node == A else ReadOutcome.OK
-            found.read(RegisterRead("k", node, node, float(number), number + 0.01, kept))
+            kept = outcome if node == A else WriteOutcome.ACKNOWLEDGED
+            found.read(register_read("k", node, node, float(number), number + 0.01, kept))
     assert seconds(found) == pytest.approx([4.0, 0.0, 0.0], abs=0.01)
 
 

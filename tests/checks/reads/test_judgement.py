@@ -9,17 +9,11 @@ from hypothesis import strategies as st
 from confman_tui.checks.reads.judgement import Circumstances, Promise, judge
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.linearizability import Interval, linearizable
-from confman_tui.history.register import (
-    WRITER,
-    Operation,
-    ReadOutcome,
-    RegisterRead,
-    RegisterWrite,
-    apply,
-    history_of,
-)
+from confman_tui.history.operation import Operation
+from confman_tui.history.register import GARBAGE, apply, history_of
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.every_order import fits_in_some_order
+from tests.support.operations import register_read, register_write
 
 A, B, C = (f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
 KEY = "register-0"
@@ -27,11 +21,11 @@ OK, REFUSED, UNKNOWN = WriteOutcome.ACKNOWLEDGED, WriteOutcome.REFUSED, WriteOut
 
 
 def write(value, start, end, outcome=OK):
-    return RegisterWrite(KEY, value, start, end, A, outcome)
+    return register_write(KEY, value, start, end, A, outcome)
 
 
-def read(value, start, node=B, *, client="", outcome=ReadOutcome.OK):
-    return RegisterRead(KEY, client or node, node, start, start + 0.01, outcome, value)
+def read(value, start, node=B, *, client="", outcome=WriteOutcome.ACKNOWLEDGED):
+    return register_read(KEY, client or node, node, start, start + 0.01, outcome, value)
 
 
 def judged(writes, reads):
@@ -79,7 +73,7 @@ def test_a_value_older_by_two_writes_has_been_overwritten_by_the_first_of_them()
 
 
 def test_a_writer_that_reads_an_older_value_than_its_own_is_counted_separately():
-    verdict = judged(WRITES, [read(2, 2.2, client=WRITER), read(1, 2.3, C, client=WRITER)])
+    verdict = judged(WRITES, [read(2, 2.2, client="writer"), read(1, 2.3, C, client="writer")])
     assert verdict.read_your_writes_broken == verdict.monotonic_broken == verdict.stale == 1
     assert verdict.broken[0].broke == (Promise.FRESH, Promise.READ_YOUR_WRITES, Promise.MONOTONIC)
 
@@ -110,7 +104,7 @@ def test_a_write_of_unknown_outcome_that_happens_after_a_later_one_makes_nothing
     [
         read(7, 2.5),
         read(3, 2.5),
-        read(0, 2.5, outcome=ReadOutcome.WRONG),
+        read(GARBAGE, 2.5),
     ],
     ids=["never written", "before it was written", "no value of a register"],
 )
@@ -128,7 +122,7 @@ def test_a_refused_value_that_is_read_is_wrong():
 
 
 def test_refused_reads_prove_nothing():
-    verdict = judged(WRITES, [read(3, 3.5), read(0, 3.6, outcome=ReadOutcome.REFUSED)])
+    verdict = judged(WRITES, [read(3, 3.5), read(0, 3.6, outcome=WriteOutcome.REFUSED)])
     assert (verdict.reads, verdict.refused, verdict.linearizable) == (1, 1, True)
 
 
@@ -151,8 +145,8 @@ def test_a_stale_read_counts_even_where_reads_are_too_few_to_judge():
 
 
 def test_registers_are_judged_apart():
-    other = [RegisterWrite("register-1", 1, 5.0, 5.1, A, OK)]
-    reads = [read(3, 3.5), RegisterRead("register-1", B, B, 6.0, 6.1, ReadOutcome.OK, 0)]
+    other = [register_write("register-1", 1, 5.0, 5.1, A, OK)]
+    reads = [read(3, 3.5), register_read("register-1", B, B, 6.0, 6.1, WriteOutcome.ACKNOWLEDGED, 0)]
     verdict = judged([*WRITES, *other], reads)
     assert (verdict.registers, verdict.linearizable, verdict.stale) == (2, False, 1)
 
@@ -171,7 +165,9 @@ def histories(draw):
         for gap, length, value in draw(
             st.lists(st.tuples(st.integers(0, 9), st.integers(1, 3), st.integers(0, 6)), max_size=4)
         ):
-            reads.append(RegisterRead(KEY, client, client, at + gap, at + gap + length, ReadOutcome.OK, value))
+            reads.append(
+                register_read(KEY, client, client, at + gap, at + gap + length, WriteOutcome.ACKNOWLEDGED, value)
+            )
             at = reads[-1].end + 0.5
     return writes, reads
 

@@ -14,6 +14,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from confman_tui.core.clock import now
+from confman_tui.history import operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import Cause, SecondSample
@@ -140,7 +141,7 @@ def write(fake, url, **changes):
         "outcome": WriteOutcome.ACKNOWLEDGED,
         "intended": None,
     }
-    ended = list((fields | changes).values())
+    ended = [operation.Kind.PUT, *(fields | changes).values()]
     return ours({"type": "WritesReported", "run": fake.prepared.run, "started": [], "ended": [ended]})
 
 

@@ -26,6 +26,7 @@ from confman_tui.settings.scenarios import Reads
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import Access, Account
 from tests.support.load_runs import API_KEY, Book, plan, second_of
+from tests.support.operations import put
 
 texts = st.text(max_size=5).map(messages.plain)
 latencies = st.lists(st.integers(0, 2**40), max_size=30)
@@ -171,7 +172,7 @@ def test_writes_go_over_the_wire_on_the_masters_clock(starts, ends, offset):
     for at in starts:
         batch.started(at)
     for end in ends:
-        batch.ended(*end)
+        batch.ended(put(*end))
     assert batch.empty == (not starts and not ends)
     book = replayed(batch, offset)
     assert batch.empty
@@ -182,7 +183,7 @@ def test_writes_go_over_the_wire_on_the_masters_clock(starts, ends, offset):
 
 def test_when_an_open_loops_writes_were_due_goes_over_the_wire_too():
     batch = WriteBatch()
-    batch.ended("space", "key", 1, 12.0, 12.5, "node", WriteOutcome.ACKNOWLEDGED, 10.0)
+    batch.ended(put("space", "key", 1, 12.0, 12.5, "node", WriteOutcome.ACKNOWLEDGED, 10.0))
     book = replayed(batch, 100.0)
     assert (book.ends[0][3], book.intended) == (112.0, [110.0])
 
@@ -193,7 +194,7 @@ def test_when_an_open_loops_writes_were_due_goes_over_the_wire_too():
 )
 def test_malformed_writes_are_refused(change):
     batch = WriteBatch()
-    batch.ended("space", "key", 1, 1.0, 2.0, "node", WriteOutcome.UNKNOWN)
+    batch.ended(put("space", "key", 1, 1.0, 2.0, "node", WriteOutcome.UNKNOWN))
     message = batch.take(1, 0.0)
     write: list[object] = list(message.ended[0])
     for place, value in change.items():
@@ -361,7 +362,7 @@ def test_many_writes_go_in_several_reports_and_none_ends_before_it_was_started()
     batch, many = WriteBatch(), messages.MOST_WRITES + 5
     for number in range(many):
         batch.started(float(number))
-        batch.ended("space", f"key-{number}", 1, float(number), number + 0.5, "node", WriteOutcome.ACKNOWLEDGED)
+        batch.ended(put("space", f"key-{number}", 1, float(number), number + 0.5, "node", WriteOutcome.ACKNOWLEDGED))
     started = ended = reports = 0
     while not batch.empty:
         report = batch.take(1, 0.0)

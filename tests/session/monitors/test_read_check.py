@@ -11,7 +11,7 @@ from confman_tui.checks.reads.judgement import Promise, ReadsVerdict
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
-from confman_tui.history.register import Operation, ReadOutcome, RegisterRead, RegisterWrite
+from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.results.files.reads_files import write_reads
 from confman_tui.results.tables.read_words import read_check_words, short_read_check_words
@@ -20,6 +20,7 @@ from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.monitors.read_check import ReadCheck
 from confman_tui.settings.resolution import resolve
 from tests.support import result_samples
+from tests.support.operations import register_read, register_write
 from tests.support.waiting import until
 
 A, B = "http://127.0.0.1:6100", "http://127.0.0.1:6200"
@@ -55,14 +56,14 @@ def check_of(flags, faults=()):
 
 
 def write(value, start):
-    return RegisterWrite("r", value, start, start + 0.1, A, WriteOutcome.ACKNOWLEDGED)
+    return register_write("r", value, start, start + 0.1, A, WriteOutcome.ACKNOWLEDGED)
 
 
-def read(value, start, outcome=ReadOutcome.OK):
-    return RegisterRead("r", B, B, start, start + 0.01, outcome, value)
+def read(value, start, outcome=WriteOutcome.ACKNOWLEDGED):
+    return register_read("r", B, B, start, start + 0.01, outcome, value)
 
 
-STALE: list[Operation] = [write(1, 1.0), write(2, 2.0), read(2, 2.5), read(1, 3.0), read(0, 3.1, ReadOutcome.REFUSED)]
+STALE: list[Operation] = [write(1, 1.0), write(2, 2.0), read(2, 2.5), read(1, 3.0), read(0, 3.1, WriteOutcome.REFUSED)]
 
 
 @pytest.mark.parametrize(

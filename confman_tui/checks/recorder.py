@@ -1,0 +1,83 @@
+"""Where all operations arrive: from users, workers, the probe and the registers."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+from threading import RLock
+
+from confman_tui.checks.stuck_writes import STUCK_S, SlowWrite
+from confman_tui.cluster.downtime.gaps import Drained, WriteStream
+from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import WRITES, Kind, Operation
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.settings.tiers import PROBE_NAMESPACE
+
+_SERVED = frozenset((WriteOutcome.ACKNOWLEDGED, WriteOutcome.CONFLICT))
+_SLOW_KEPT = 10_000
+
+
+class HistoryRecorder:
+    """An `OperationSink` that feeds the run's log and the stream that measures write downtime.
+
+    Reporting only appends to a queue, because every microsecond counts on the load's thread.
+    """
+
+    def __init__(
+        self, times: SharedWriteTimes | None = None, on_trouble: Callable[[str], None] = lambda reason: None
+    ) -> None:
+        """``times`` tells the probe's process when writes were last started and acknowledged."""
+        self.stream = WriteStream(times.set_started if times is not None else None)
+        self.trouble = on_trouble
+        """Called on the load's thread when a request failed or is late, at most some twenty times a second."""
+        self.slow: deque[SlowWrite] = deque(maxlen=_SLOW_KEPT)
+        """The load's latest writes that took longer than `STUCK_S`."""
+        self._times = times
+        self._log = OperationLog()
+        self._queue: deque[Operation] = deque()
+        self._lock = RLock()
+        self.started = self.stream.started
+        self.ended = self._queue.append
+
+    @property
+    def log(self) -> OperationLog:
+        """The current log, with everything reported so far."""
+        self.settle(wait=True)
+        return self._log
+
+    def take_log(self) -> OperationLog:
+        """Return the log and start a new one, which gets the operations that are still in flight."""
+        with self._lock:
+            finished, self._log = self.log, OperationLog()
+        return finished
+
+    def drain(self, now: float) -> Drained:
+        """See `WriteStream.drain`."""
+        self.settle(wait=True)
+        return self.stream.drain(now)
+
+    def settle(self, *, wait: bool = False) -> None:
+        """Empty the queue. The load calls this on its own thread several times a second: two busy threads would keep
+        passing the interpreter's lock to each other, at twice the cost."""
+        if self._lock.acquire(blocking=wait):
+            try:
+                take, probe = self._queue.popleft, Kind.PROBE
+                operations = [take() for _ in range(len(self._queue))]
+                self._measure([one for one in operations if one.kind in WRITES])
+                self._log.extend([one for one in operations if one.kind is not probe])
+            finally:
+                self._lock.release()
+
+    def _measure(self, writes: list[Operation]) -> None:
+        acks = [(one.end, one.start, one.due or one.start, one.node) for one in writes if one.outcome in _SERVED]
+        self.stream.acknowledged_all(acks)
+        if acks and self._times is not None:
+            self._times.set_acknowledged(*acks[-1][:2])
+        for one in writes if len(acks) < len(writes) else ():
+            if one.outcome is WriteOutcome.NOT_SENT:
+                self.stream.withdraw(one.start)
+            elif one.outcome not in _SERVED:
+                self.stream.evidence.failed(one.start, one.node)
+        slow = [one for one in writes if one.end - one.start > STUCK_S and one.namespace != PROBE_NAMESPACE]
+        self.slow.extend([(one.start, one.end, one.node) for one in slow])

@@ -1,0 +1,19 @@
+"""The checks that run over every history."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.history.finding import Finding
+
+Check = Callable[[RunHistory], Finding | None]
+"""A pure function; it returns None if the history has no operations of its kind."""
+
+CHECKS: tuple[Check, ...] = ()
+"""Durability and reads are not listed: their results have JSON objects of their own (see `results.findings`)."""
+
+
+def run_checks(history: RunHistory) -> list[Finding]:
+    """The findings of all checks that apply."""
+    return [finding for check in CHECKS if (finding := check(history)) is not None]

@@ -1,0 +1,131 @@
+"""The packed log of a run's operations: 47 bytes each, of which only the latest stay in memory."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from struct import Struct
+
+from confman_tui.history.operation import READ_BACK, Kind, Operation
+from confman_tui.history.spill import Spilled, SpillFile
+from confman_tui.history.write_outcome import WriteOutcome
+
+RECORD = Struct("<BBB6sHQddIq")
+"""Kind, outcome, key prefix, key digits, node, value, start, end, client, revision. Saved histories have this form."""
+_KIND, _OUTCOME = 0, 1
+"""Offsets in a record."""
+_CHUNK_BYTES = 1 << 18
+_NAMED = 255
+"""The prefix of a key that does not end in 12 hex digits: its digits are an index into `OperationLog.keys`."""
+_KINDS = {kind.value: kind for kind in Kind}
+_OUTCOMES = tuple(WriteOutcome)
+
+Chunks = list[bytes | bytearray | Spilled]
+
+
+class OperationLog:
+    """Operations by namespace, in the order in which they were added. Not thread-safe.
+
+    Writes that are read back lie apart from the rest, so that neither has to be skipped to find the other.
+    """
+
+    def __init__(self) -> None:
+        self.parts: dict[tuple[bool, str], Chunks] = {}
+        """The records, by whether their kind is read back and by namespace."""
+        self.nodes: dict[str, int] = {}
+        self.prefixes: dict[str, int] = {}
+        self.keys: dict[str, int] = {}
+        """The numbers that stand for these strings in the records."""
+        self._open: dict[tuple[bool, str], bytearray] = {}
+        self._spill = SpillFile()
+
+    def extend(self, operations: Iterable[Operation]) -> None:
+        """Add operations."""
+        nodes, pack, pack_key, open_chunks = self.nodes, RECORD.pack, self._pack_key, self._open
+        for one in operations:
+            part = (one.kind in READ_BACK, one.namespace)
+            chunk = open_chunks.get(part)
+            if chunk is None or len(chunk) > _CHUNK_BYTES:
+                chunk = self._new_chunk(part)
+            prefix, digits = pack_key(one.key)
+            node = nodes.setdefault(one.node, len(nodes))
+            chunk += pack(
+                one.kind, one.outcome, prefix, digits, node, one.value, one.start, one.end, one.client, one.revision
+            )
+
+    def _new_chunk(self, part: tuple[bool, str]) -> bytearray:
+        chunks = self.parts.setdefault(part, [])
+        if chunks:
+            with suppress(OSError):  # on a full disk it stays in memory
+                chunks[-1] = self._spill.put(bytes(chunks[-1]))
+        chunk = self._open[part] = bytearray()
+        chunks.append(chunk)
+        return chunk
+
+    def _pack_key(self, key: str) -> tuple[int, bytes]:
+        head, tail = key[:-12], key[-12:]
+        try:
+            digits = bytes.fromhex(tail)
+        except ValueError:
+            digits = b""
+        # fromhex also accepts blanks and capitals, which would not be restored
+        if len(digits) == 6 and digits.hex() == tail and (head in self.prefixes or len(self.prefixes) < _NAMED):
+            return self.prefixes.setdefault(head, len(self.prefixes)), digits
+        return _NAMED, self.keys.setdefault(key, len(self.keys)).to_bytes(6, "little")
+
+    def __len__(self) -> int:
+        """Number of operations of all kinds."""
+        return sum(len(chunk) for chunks in self.parts.values() for chunk in chunks) // RECORD.size
+
+    def of(self, *kinds: Kind, namespace: str | None = None) -> Iterator[Operation]:
+        """The operations of these kinds, one namespace after another."""
+        for part in tuple(self.parts):
+            if namespace in (None, part[1]) and any((kind in READ_BACK) == part[0] for kind in kinds):
+                yield from self._select(part, _KIND, bytes(kinds))
+
+    # -- the writes that are read back
+
+    @property
+    def namespaces(self) -> tuple[str, ...]:
+        """The namespaces that have any."""
+        return tuple(namespace for read_back, namespace in self.parts if read_back)
+
+    def writes(self, namespace: str, *outcomes: WriteOutcome) -> Iterator[Operation]:
+        """Those of a namespace; if outcomes are given, only with these."""
+        return self._select((True, namespace), _OUTCOME, bytes(outcomes or _OUTCOMES))
+
+    def count(self, namespace: str | None = None) -> int:
+        """Their number, in one namespace or in all."""
+        return sum(map(len, self._chunks(namespace))) // RECORD.size
+
+    def outcome_columns(self, namespace: str | None = None) -> Iterator[bytes]:
+        """Their outcomes in the order of `writes`, a byte each, without unpacking millions of records."""
+        return (bytes(chunk)[_OUTCOME :: RECORD.size] for chunk in self._chunks(namespace))
+
+    def outcomes(self, namespace: str | None = None) -> tuple[int, int, int]:
+        """How many of them were acknowledged, failed and indeterminate."""
+        counts = Counter[WriteOutcome]()
+        for column in self.outcome_columns(namespace):
+            counts.update({outcome: column.count(outcome) for outcome in _OUTCOMES})
+        ok, unknown = counts[WriteOutcome.ACKNOWLEDGED], counts[WriteOutcome.UNKNOWN]
+        return ok, counts.total() - ok - unknown, unknown
+
+    def _chunks(self, namespace: str | None) -> Chunks:
+        return [chunk for name in self.namespaces if namespace in (None, name) for chunk in self.parts[True, name]]
+
+    def _select(self, part: tuple[bool, str], offset: int, wanted: bytes) -> Iterator[Operation]:
+        """The operations that have one of the ``wanted`` bytes at this offset, as they were at the first step."""
+        sizes = [(chunk, len(chunk)) for chunk in self.parts.get(part, ())]
+        nodes, prefixes, keys = tuple(self.nodes), tuple(self.prefixes), tuple(self.keys)
+        for chunk, size in sizes:
+            data = bytes(chunk)[:size]
+            column = data[offset :: RECORD.size]
+            for record in RECORD.iter_unpack(data) if any(byte in column for byte in wanted) else ():
+                if record[offset] in wanted:
+                    kind, outcome, prefix, digits, node, value, start, end, client, revision = record
+                    key = (
+                        keys[int.from_bytes(digits, "little")] if prefix == _NAMED else prefixes[prefix] + digits.hex()
+                    )
+                    kind, node, outcome = _KINDS[kind], nodes[node], _OUTCOMES[outcome]
+                    yield Operation(kind, part[1], key, value, start, end, node, outcome, None, client, revision)

@@ -1,0 +1,145 @@
+"""The log keeps every operation, from two threads at once."""
+
+import errno
+import threading
+from pathlib import Path
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from confman_tui.checks.recorder import HistoryRecorder
+from confman_tui.history import log as log_module
+from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import READ_BACK, Kind, Operation, OperationSink
+from confman_tui.history.spill import Spilled, SpillFile
+from confman_tui.history.write_outcome import WriteOutcome, value_digest
+from tests.support.operations import log_of, put
+
+NODES = ("http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3")
+OUTCOMES = (WriteOutcome.ACKNOWLEDGED, WriteOutcome.REFUSED, WriteOutcome.UNKNOWN)
+
+keys = st.one_of(
+    st.builds("{}{:012x}".format, st.sampled_from(["key-", "probe-", ""]), st.integers(0, 2**48 - 1)),
+    st.text(max_size=20),
+    st.text("0123456789abcdefABCDEF \t-", min_size=10, max_size=16),
+)
+operations = st.builds(
+    Operation,
+    st.sampled_from(Kind),
+    st.sampled_from("ab"),
+    keys,
+    st.integers(0, 2**64 - 1),
+    st.floats(0, 2e9),
+    st.floats(0, 2e9),
+    st.sampled_from(NODES),
+    st.sampled_from(OUTCOMES),
+    st.none(),
+    st.integers(0, 2**32 - 1),
+    st.integers(-(2**63), 2**63 - 1),
+)
+
+
+@given(st.lists(operations))
+def test_operations_of_every_kind_come_back_as_they_were(added):
+    with pytest.MonkeyPatch.context() as patched:
+        patched.setattr(log_module, "_CHUNK_BYTES", 100)
+        log = log_of(*added)
+    assert len(log) == len(added)
+    for namespace in "ab":
+        theirs = [one for one in added if one.namespace == namespace]
+        writes = [one for one in theirs if one.kind in READ_BACK]
+        assert list(log.writes(namespace)) == writes
+        assert log.count(namespace) == len(writes)
+        assert log.outcomes(namespace) == tuple(sum(one.outcome is kind for one in writes) for kind in OUTCOMES)
+        for kind in Kind:
+            assert list(log.of(kind, namespace=namespace)) == [one for one in theirs if one.kind is kind]
+
+
+def test_no_write_is_lost_when_two_threads_use_the_book(monkeypatch):
+    monkeypatch.setattr(log_module, "_CHUNK_BYTES", 1000)
+    book = HistoryRecorder()
+
+    def report(number):
+        for n in range(10_000):
+            book.ended(put("shared", f"key-{number:04x}{n:08x}", n, 1.0, 2.0, NODES[number], WriteOutcome.ACKNOWLEDGED))
+
+    threads = [threading.Thread(target=report, args=(number,)) for number in range(2)]
+    for thread in threads:
+        thread.start()
+    while any(thread.is_alive() for thread in threads):
+        book.drain(3.0)
+    for thread in threads:
+        thread.join()
+    found = {write.key: write.value for write in book.log.writes("shared")}
+    assert len(book.log) == 20_000
+    assert found == {f"key-{number:04x}{n:08x}": n for number in range(2) for n in range(10_000)}
+
+
+def test_a_full_disk_keeps_the_writes_in_memory(monkeypatch):
+    monkeypatch.setattr(log_module, "_CHUNK_BYTES", 1000)
+    put, calls = SpillFile.put, iter(range(10**6))
+
+    def sometimes(self, block):
+        if next(calls) % 3 == 0:
+            raise OSError(errno.ENOSPC, "No space left on device")
+        return put(self, block)
+
+    monkeypatch.setattr(SpillFile, "put", sometimes)
+    log = OperationLog()
+    fill(log, 0)
+    kinds = {type(chunk) for chunk in log.parts[True, "shared"]}
+    assert kinds == {bytearray, Spilled}
+    assert [write.value for write in log.writes("shared")] == list(range(10_000))
+    assert log.outcomes() == (10_000, 0, 0)
+
+
+def test_spilled_blocks_come_back_and_their_file_goes():
+    before = len(list(Path("/proc/self/fd").iterdir()))
+    file = SpillFile()
+    blocks = [file.put(bytes([number]) * number * 1000) for number in range(5)]
+    assert [bytes(block) for block in blocks] == [bytes([number]) * number * 1000 for number in range(5)]
+    assert len(list(Path("/proc/self/fd").iterdir())) == before + 1
+    del blocks, file
+    assert len(list(Path("/proc/self/fd").iterdir())) == before
+
+
+def fill(log, number):
+    for n in range(10_000):
+        log.extend([put("shared", f"key-{number:04x}{n:08x}", n, 1.0, 2.0, NODES[number], WriteOutcome.ACKNOWLEDGED)])
+
+
+def test_a_write_can_be_booked_while_another_is_read():
+    log = OperationLog()
+    fill(log, 0)
+    reading = log.writes("shared")
+    next(reading)
+    log.extend([put("shared", "key-0000ffffffff", 1, 1.0, 2.0, NODES[0], WriteOutcome.UNKNOWN)])
+    assert sum(1 for _ in reading) >= 9_999
+    assert log.count() == 10_001
+
+
+def test_the_book_feeds_stream_and_ledger_and_starts_a_new_page():
+    book = HistoryRecorder()
+    observer: OperationSink = book
+    for n, outcome in enumerate(OUTCOMES):
+        observer.started(100.0 + n)
+        observer.ended(put("bench", f"key-{n:012x}", value_digest("v"), 100.0 + n, 100.5 + n, NODES[0], outcome))
+    drained = book.drain(200.0)
+    assert drained.counts == ((100.5, 1),)
+    finished = book.take_log()
+    assert finished.outcomes() == (1, 1, 1)
+    assert len(book.log) == 0
+    observer.ended(put("bench", "key-0000000000ff", 1, 1.0, 2.0, NODES[0], WriteOutcome.ACKNOWLEDGED))
+    assert len(finished) == 3
+    assert len(book.log) == 1
+
+
+def test_writes_settled_on_the_loads_thread_are_recorded_once():
+    book = HistoryRecorder()
+    for n in range(10):
+        book.ended(put("bench", f"key-{n:012x}", n, 1.0 + n, 2.0 + n, NODES[0], WriteOutcome.ACKNOWLEDGED))
+        book.settle()
+    book.ended(put("bench", f"key-{10:012x}", 10, 11.0, 12.0, NODES[0], WriteOutcome.UNKNOWN))
+    assert book.drain(200.0).counts[0] == (2.0, 1)
+    assert [write.value for write in book.take_log().writes("bench")] == list(range(11))

@@ -1,0 +1,26 @@
+"""Operations for tests."""
+
+from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.register import READER, WRITER
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.settings.tiers import REGISTER_NAMESPACE
+
+
+def put(namespace, key, value, start, end, node="n", outcome=WriteOutcome.ACKNOWLEDGED, due=None):
+    return Operation(Kind.PUT, namespace, key, value, start, end, node, outcome, due)
+
+
+def register_write(key, value, start, end, node, outcome=WriteOutcome.ACKNOWLEDGED):
+    return Operation(Kind.REGISTER_WRITE, REGISTER_NAMESPACE, key, value, start, end, node, outcome)
+
+
+def register_read(key, client, node, start, end, outcome=WriteOutcome.ACKNOWLEDGED, value=0):
+    number = WRITER if client == "writer" else READER
+    return Operation(Kind.REGISTER_READ, REGISTER_NAMESPACE, key, value, start, end, node, outcome, client=number)
+
+
+def log_of(*operations):
+    log = OperationLog()
+    log.extend(operations)
+    return log
