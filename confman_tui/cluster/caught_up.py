@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
+from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import NO_ANSWER_STATES, STATE_WORDS, WELL_STATES, ClusterView, NodeState, NodeView
 
 DOWN_FOR_GOOD_S = 5.0
@@ -29,6 +30,8 @@ def why_behind(view: ClusterView, node: NodeView) -> str:
         return f"with a leader that is not among --nodes, {view.stranger}" if view.stranger else "without a leader"
     if node.names_leader != view.leader:
         return "naming another leader"
+    if view.leader_is_unlisted or node.term is None:
+        return ""
     return "" if node.term == view.node(view.leader).term else "in another term than the leader"
 
 
@@ -72,7 +75,7 @@ class CatchUp:
             returned: when a node was brought back (resumed, healed or restarted): its state before does not count.
         """
         found = []
-        for node in view.nodes:
+        for node in view.present:
             why = why_behind(view, node)
             before, since = self._since.get(node.node, ("", view.at))
             if why != before:
@@ -87,7 +90,12 @@ class CatchUp:
 
 
 def awaited(
-    behind: Collection[Behind], nodes: int, hurt: Collection[str], now: float, wait_s: float, begun: float = 0.0
+    behind: Collection[Behind],
+    membership: Membership,
+    hurt: Collection[str],
+    now: float,
+    wait_s: float,
+    begun: float = 0.0,
 ) -> tuple[Behind, ...]:
     """The nodes behind that are worth waiting for. There are none if fewer than a majority can come back, since no
     leader can be elected then.
@@ -99,7 +107,7 @@ def awaited(
 
     Args:
         behind: from `CatchUp.behind`.
-        nodes: how many the cluster has.
+        membership: unlisted members are assumed to be up.
         hurt: nodes with a fault caused by this program and not undone.
         now: the present.
         wait_s: ``--wait``, in seconds.
@@ -107,6 +115,7 @@ def awaited(
     """
     down_since = max(begun, now - DOWN_FOR_GOOD_S)
     able = [one for one in behind if one.node not in hurt and (one.answers or one.since > down_since)]
-    if nodes - len(behind) + len(able) < nodes // 2 + 1:
+    lost = membership.votes(one.node for one in behind if one not in able)
+    if len(membership.voters) - lost < membership.quorum:
         return ()
     return tuple(one for one in able if now - one.since < wait_s)

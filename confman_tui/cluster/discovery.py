@@ -123,7 +123,9 @@ def _combine(reports: Sequence[_Report]) -> Membership:
     best = max(reports, key=_freshness)
     assumed = replace(Membership.assumed(endpoints, best.error), proxies=proxies)
     if best.listed is None:
-        return assumed
+        learners = {report.endpoint for report in reports if report.status and report.status.learner}
+        members = (replace(member, voter=member.endpoint not in learners) for member in assumed.members)
+        return replace(assumed, members=tuple(members))
     return assumed.updated(best.listed, {report.endpoint: report.raft_id for report in reports if report.raft_id})
 
 

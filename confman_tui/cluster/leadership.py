@@ -20,11 +20,14 @@ around an election (CONFMAN.md, "What it says around an election"):
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import replace
 
 from confman_tui.clients.node_names import NodeNames
+from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.node_record import NodeRecord
 from confman_tui.cluster.states import FAILED_POLL_STATES, NodeState, NodeView, Poll, PollKind
+from confman_tui.cluster.unlisted_leader import witness
+from confman_tui.core.quorum import quorum_of
 
 _FIRST_HEARTBEATS_S = 0.5
 """Answers of other nodes don't count against a new leader if they were polled before its first heartbeats can have
@@ -40,81 +43,15 @@ _CLOCK_STEP_POLLS = 3
 the clock has jumped back."""
 
 
-@dataclass(slots=True)
-class NodeRecord:
-    """What is known of one node."""
-
-    view: NodeView
-    poll: Poll | None = None
-    """The last poll that counted."""
-    names: str | None = None
-    """The configured node that its present answer names as leader, or the named URL if it is not configured."""
-    naming: tuple[str | None, int] = (None, -1)
-    named_since: float = 0.0
-    """When the first poll was sent of the present unbroken series of answers that name this leader in this term."""
-    idle_since: float | None = None
-    """When the first poll was sent of the present series in which it neither led nor was elected."""
-    claim: int | None = None
-    """Term of its last claim to lead, until it says something else or its process ends."""
-    claim_since: float = 0.0
-    """When the first poll was sent of the present series of claims to this term."""
-    jumped: bool = False
-    """Whether it went from leading an older term to leading this one without another answer in between, as a resumed
-    leader does."""
-    jumped_until: float = 0.0
-    """When the answer with that jump came."""
-    known_term: int = 0
-    """The highest term of its answers. A term never falls, so this remains valid while it does not answer."""
-    led_term: int | None = None
-    """The last term that it led."""
-    void_term: int | None = None
-    """The term in which it stayed behind when the others' terms began anew."""
-    dropped: Poll | None = None
-    drops: int = 0
-
-    @property
-    def url(self) -> str:
-        return self.view.node
-
-    @property
-    def answering(self) -> bool:
-        return self.poll is not None and self.poll.kind is PollKind.ANSWER
-
-    @property
-    def term(self) -> int:
-        """The term of its present answer; -1 without one."""
-        return self.poll.term if self.poll is not None and self.poll.term is not None else -1
-
-    @property
-    def left_behind(self) -> bool:
-        """Whether it still belongs to a history that is over."""
-        return self.void_term is not None and self.term == self.void_term
-
-    @property
-    def claims(self) -> bool:
-        """Whether it says that it leads."""
-        return self.poll is not None and self.poll.role == "leader"
-
-    def asked_after(self, at: float) -> bool:
-        """Whether its last poll was sent later than this."""
-        return self.poll is not None and self.poll.sent > at
-
-    def answered_after(self, at: float) -> bool:
-        """Whether it answers, and was asked later than this."""
-        return self.answering and self.asked_after(at)
-
-    @property
-    def ready(self) -> bool:
-        return self.poll is not None and self.poll.ready
-
-
 class ClusterRecord:
     """The knowledge about the cluster. Call `take` with a poll, then `settle_leader`, then `state_of` for each node."""
 
-    def __init__(self, nodes: Sequence[str]) -> None:
-        self.nodes = {node: NodeRecord(NodeView(node)) for node in nodes}
-        self.names = NodeNames(nodes)
-        self._majority = len(self.nodes) // 2 + 1
+    def __init__(self, membership: Membership) -> None:
+        self.nodes: dict[str, NodeRecord] = {}
+        self.names = NodeNames(membership.endpoints)
+        self._leader_id: str | None = None
+        """The leader as the nodes name it. It stays the same when the leader gains or loses its endpoint."""
+        self.set_membership(membership)
         self.term: int | None = None
         """The highest term seen."""
         self.proven = -1
@@ -133,6 +70,30 @@ class ClusterRecord:
         """When the last poll was sent in whose answer the present or last leader said that it leads."""
         self._reborn = False
         """Whether all nodes were down at once: another cluster with lower terms may come back."""
+
+    def set_membership(self, membership: Membership) -> None:
+        """Count votes by this membership from now on."""
+        self.membership = membership
+        for url in membership.endpoints:
+            self.nodes.setdefault(url, NodeRecord(NodeView(url)))
+        self._quorum = membership.quorum
+        self._voters = [self.nodes[member.endpoint] for member in membership.voters if member.endpoint]
+        self._unlisted_votes = len(membership.voters) - len(self._voters)
+        """Voters that can't be polled never count against a leader."""
+        self._labels = {member.raft_id: replace(member, endpoint=None).label for member in membership.members}
+        for node in self.nodes.values():
+            self._rename_leader_of(node)
+
+    def _named_by(self, node: NodeRecord) -> str | None:
+        leader = node.leader_id
+        if leader is None or node.raft_id is None or "://" in leader:
+            return self.names.match(leader) or leader
+        return self.names.match(leader) or self._labels.get(leader) or f"member {leader}"
+
+    def _rename_leader_of(self, node: NodeRecord) -> None:
+        if node.answering:
+            node.names = self._named_by(node)
+            node.naming, node.view = (node.names, node.term), replace(node.view, names_leader=node.names)
 
     # Taking a poll
 
@@ -168,6 +129,8 @@ class ClusterRecord:
                 )
             return False
         self._take_names(node, poll)
+        if poll.proxy:
+            return False
         self._take_claim(node, poll)
         forgotten = self._reborn or self._begun_anew(poll)
         if forgotten:
@@ -176,7 +139,8 @@ class ClusterRecord:
             return forgotten
         node.known_term = max(node.known_term, node.term)
         self.term = node.term if self.term is None else max(self.term, node.term)
-        reached = sorted(one.known_term for one in self.nodes.values())[-self._majority]
+        terms = sorted(one.known_term for one in self._voters)
+        reached = terms[-self._quorum] if len(terms) >= self._quorum else 0
         proven = max(reached, node.term if node.claims or (node.ready and node.names is not None) else -1)
         if proven > self.proven:
             self.proven, self.proven_since, self._proven_until = proven, poll.sent, poll.answered
@@ -185,11 +149,14 @@ class ClusterRecord:
     def _take_names(self, node: NodeRecord, poll: Poll) -> None:
         """Learn what the node calls itself, and see which node it names as leader."""
         names = self.names
-        if poll.own_name is not None:
+        if poll.own_name is not None and poll.own_name != node.raft_id:
+            if node.raft_id is not None and names.others.get(node.raft_id) == node.url:
+                del names.others[node.raft_id]  # a replaced member, or another one behind a load balancer
+            node.raft_id = poll.own_name
             names.learn(poll.own_name, node.url)
             for other in self.nodes.values():
-                if other.names == poll.own_name:  # it named this node before that was known
-                    other.names, other.naming = node.url, (node.url, other.term)
+                if other is not node:
+                    self._rename_leader_of(other)
         if node.claims and poll.leader is not None and names.match(poll.leader) != node.url:
             lasting = node.claim == node.term and poll.sent - node.claim_since > _REMNANT_S
             if lasting or names.match(poll.leader) is None:
@@ -197,7 +164,7 @@ class ClusterRecord:
                 there, needed_s = self.nodes.get(poll.leader), 0.0 if names.crossed else ELECTED_S
                 follows = there is not None and not there.claims and there.naming == (there.url, node.term)
                 names.learn(poll.leader, node.url, sure=follows and poll.sent - node.claim_since > needed_s)
-        node.names = names.match(poll.leader) or poll.leader
+        node.names = self._named_by(node)
         if node.naming != (node.names, node.term):
             node.naming, node.named_since = (node.names, node.term), poll.sent
         follows_itself = node.names == node.url and not node.claims
@@ -217,14 +184,13 @@ class ClusterRecord:
 
     def _begun_anew(self, poll: Poll) -> bool:
         """Whether terms have begun anew: a majority, asked after a higher term was proven, answers in lower ones."""
-        lower = [
-            one for one in self.nodes.values() if one.term < self.proven and one.answered_after(self._proven_until)
-        ]
-        if len(lower) < self._majority:
+        servers = [one for one in self.nodes.values() if not one.proxy and one.url not in self.membership.removed]
+        lower = [one for one in servers if one.term < self.proven and one.answered_after(self._proven_until)]
+        if len(lower) < quorum_of(len(servers)):
             self._lower_since = None
             return False
         self._lower_since = poll.sent if self._lower_since is None else min(self._lower_since, poll.sent)
-        return len(lower) == len(self.nodes) or poll.sent - self._lower_since >= _ANEW_S
+        return len(lower) == len(servers) or poll.sent - self._lower_since >= _ANEW_S
 
     def _forget(self) -> None:
         over, self._reborn, self._lower_since = self.proven, False, None
@@ -239,10 +205,10 @@ class ClusterRecord:
     # Who leads
 
     def votes(self, node: NodeRecord) -> int:
-        """How many other nodes name it in its own term."""
+        """How many other voters name it in its own term."""
         return sum(
             1
-            for other in self.nodes.values()
+            for other in self._voters
             if other is not node and other.answering and other.term == node.term and other.names == node.url
         )
 
@@ -258,10 +224,10 @@ class ClusterRecord:
         since = node.claim_since + _FIRST_HEARTBEATS_S
         against = sum(
             1
-            for other in self.nodes.values()
+            for other in self._voters
             if other is not node and other.answering and other.names != node.url and other.asked_after(since)
         )
-        return len(self.nodes) - against < self._majority
+        return len(self._voters) + self._unlisted_votes - against < self._quorum
 
     def says_leading(self, node: NodeRecord) -> bool:
         """Whether it claims to lead: role leader, ready, and naming itself."""
@@ -270,7 +236,7 @@ class ClusterRecord:
     def _leads(self, node: NodeRecord) -> bool:
         if not self.says_leading(node) or node.term < self.proven or self.deserted(node):
             return False
-        if node.term < (self.term or 0) and 1 + self.votes(node) < self._majority:
+        if node.term < (self.term or 0) and 1 + self.votes(node) + self._unlisted_votes < self._quorum:
             return False
         if node.jumped:
             # For some milliseconds, a resumed leader can say "leader" with the new leader's term. So the claim counts
@@ -281,7 +247,7 @@ class ClusterRecord:
     def settle_leader(self, asked: NodeRecord, poll: Poll) -> bool:
         """Decide again who leads, after `take`; True if the leader or its term changed."""
         able = [node for node in self.nodes.values() if self._leads(node)]
-        present = self.nodes[self.leader] if self.leader is not None else None
+        present = self.nodes.get(self.leader or "")
         chosen: NodeRecord | None = None
         if able:
             top = max(node.term for node in able)
@@ -291,16 +257,31 @@ class ClusterRecord:
                 if not node.jumped and self.votes(node) > self.votes(chosen):
                     chosen = node
         if chosen is None:
-            changed, self.leader = self.leader is not None, None
-            return changed
-        changed = chosen is not present or chosen.term != self.leader_term
-        if changed:
-            self.leader, self.leader_term, self.leader_since = chosen.url, chosen.term, poll.sent
+            return self._settle_unlisted(asked, poll)
+        changed = self._set_leader(chosen.url, chosen.raft_id or chosen.url, chosen.term, poll.sent)
         chosen.jumped = False
         chosen.led_term = chosen.term
-        self.last_leader = chosen.url
         if changed or chosen is asked:
             self.last_good = chosen.poll.sent if chosen.poll is not None else None
+        return changed
+
+    def _settle_unlisted(self, asked: NodeRecord, poll: Poll) -> bool:
+        known = (self._leader_id if self.leader is not None else None, self.leader_term)
+        follower = witness(self.nodes.values(), self.proven, known)
+        if follower is None:
+            changed, self.leader = self.leader is not None, None
+            return changed
+        term = self.leader_term if follower.proxy and follower.leader_id == known[0] else follower.term
+        changed = self._set_leader(follower.names, follower.leader_id, term, poll.sent)
+        if changed or asked.names == self.leader:
+            self.last_good = poll.sent
+        return changed
+
+    def _set_leader(self, label: str | None, raft_id: str | None, term: int, at: float) -> bool:
+        changed = self.leader is None or (raft_id, term) != (self._leader_id, self.leader_term)
+        self.leader = self.last_leader = label
+        if changed:
+            self._leader_id, self.leader_term, self.leader_since = raft_id, term, at
         return changed
 
     # What each node is
@@ -308,12 +289,16 @@ class ClusterRecord:
     def state(self, node: NodeRecord) -> NodeState:
         """The node's state according to its present answer and those of the others."""
         poll = node.poll
+        if node.url in self.membership.removed and node.url != self.leader:
+            return NodeState.REMOVED
         if poll is None:
             return NodeState.UNKNOWN
         if poll.kind is not PollKind.ANSWER:
             return FAILED_POLL_STATES[poll.kind]
         if node.url == self.leader:
             return NodeState.LEADER
+        if poll.ready and (poll.learner or poll.proxy):
+            return NodeState.LEARNER if poll.learner else NodeState.PROXY
         led_by_other = self.leader is not None and self.leader_term >= node.term
         superseded = led_by_other or node.term < self.proven or node.left_behind
         if node.claims:

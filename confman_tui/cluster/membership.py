@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from confman_tui.clients.addresses import normalise
@@ -30,6 +30,8 @@ class Membership:
     """Endpoints whose member was removed for good."""
     proxies: tuple[str, ...] = ()
     """Endpoints that forward requests and are not members: Consul client agents."""
+    unidentified: tuple[str, ...] = ()
+    """Endpoints that are not known to belong to this cluster."""
 
     @classmethod
     def assumed(cls, endpoints: Sequence[str], unreadable: str = "") -> Membership:
@@ -37,7 +39,9 @@ class Membership:
         members = tuple(Member(url, full_name(url), url, client_urls=(url,), endpoint=url) for url in endpoints)
         return cls(tuple(endpoints), members, unreadable=unreadable)
 
-    def updated(self, listed: MemberList, raft_ids: Mapping[str, str], *, rejoin: bool = False) -> Membership:
+    def updated(
+        self, listed: MemberList, raft_ids: Mapping[str, str], *, rejoin: bool = False, foreign: Collection[str] = ()
+    ) -> Membership:
         """The membership according to a member list.
 
         Args:
@@ -45,6 +49,7 @@ class Membership:
             raft_ids: what each endpoint last called itself. Endpoints that did not name a present member are matched
                 by the advertised URLs.
             rejoin: see `ListsMembers.members_rejoin`.
+            foreign: endpoints at which another cluster responds.
         """
         unlisted = {member.raft_id: replace(member, endpoint=None) for member in listed.members}
         matched = {url: unlisted.pop(raft_ids[url]) for url in self.endpoints if raft_ids.get(url) in unlisted}
@@ -57,7 +62,17 @@ class Membership:
         present = {member.id for member in members}
         gone = {member.endpoint for member in self.members if self.reported and member.id not in present}
         removed = () if rejoin else tuple(url for url in self.endpoints if url in {*gone, *self.removed} - {*matched})
-        return Membership(self.endpoints, tuple(members), listed.cluster_id, True, "", removed, self.proxies)
+        unknown = set(self.unidentified if self.reported else self.endpoints) - {*matched, *self.proxies}
+        unidentified = tuple(url for url in self.endpoints if url in unknown or url in foreign)
+        return Membership(
+            self.endpoints,
+            tuple(members),
+            listed.cluster_id,
+            reported=True,
+            removed=removed,
+            proxies=self.proxies,
+            unidentified=unidentified,
+        )
 
     @property
     def identity(self) -> tuple[str, ...]:
@@ -81,9 +96,9 @@ class Membership:
 
     @property
     def serving(self) -> tuple[str, ...]:
-        """The endpoints that may get load: all but learners and removed members."""
+        """The endpoints that may get load: all but learners, removed members and unidentified ones."""
         learners = {member.endpoint for member in self.members if not member.voter}
-        return tuple(url for url in self.endpoints if url not in learners and url not in self.removed)
+        return tuple(url for url in self.endpoints if url not in (*learners, *self.removed, *self.unidentified))
 
     def member(self, label: str | None) -> Member | None:
         """The member with this endpoint or `Member.label`."""

@@ -81,8 +81,11 @@ def parse_answer(
         ready=said.ready,
         role=role,
         leader=leader,
-        term=said.term,
+        term=None if said.proxy else said.term,
         own_name=said.member,
+        identity=said.identity,
+        learner=said.learner,
+        proxy=said.proxy,
     )
 
 
@@ -240,16 +243,26 @@ class Poller:
         self._tasks: list[asyncio.Task[None]] = []
         self._pollers: dict[str, _NodePoller] = {}
         self._terms: dict[str, int] = {}
+        self._skipped: set[str] = set()
 
     def start(self) -> None:
         """Begin; needs a running event loop."""
         if not self._tasks:
             self._first = asyncio.get_running_loop().time()
-            self._sleepers = {node: asyncio.Event() for node in self._nodes}
-            self._tasks = [
-                asyncio.create_task(self._watch(node, place), name=f"poll {node}")
-                for place, node in enumerate(self._nodes)
-            ]
+            self._sleepers = {}
+            self.add(self._nodes)
+
+    def add(self, nodes: Sequence[str]) -> None:
+        """After `start`: also poll those of these nodes that are new."""
+        self._nodes = tuple(dict.fromkeys((*self._nodes, *nodes)))
+        for place, node in enumerate(self._nodes):
+            if node not in self._sleepers:
+                self._sleepers[node] = asyncio.Event()
+                self._tasks.append(asyncio.create_task(self._watch(node, place), name=f"poll {node}"))
+
+    def skip(self, node: str) -> None:
+        """Leave out this node's next poll, unless the interval changes first."""
+        self._skipped.add(node)
 
     @property
     def poll_s(self) -> float:
@@ -303,7 +316,11 @@ class Poller:
                 slot = 0 if present != grid else max(slot + 1, ceil((loop.time() - first) / poll_s))
                 if await self._woken(node, first + slot * poll_s):
                     continue
+                skip = node in self._skipped and grid == present
+                self._skipped.discard(node)
                 grid = present
+                if skip:
+                    continue
                 self._report(await self._ask(poller, node))
         finally:
             await poller.aclose()

@@ -12,6 +12,9 @@ from enum import StrEnum
 from confman_tui.clients.poll_kind import PollKind as PollKind
 from confman_tui.cluster.membership import Membership
 
+OTHER_CLUSTER = "belongs to a different cluster"
+"""The `Poll.detail` of such a node."""
+
 
 @dataclass(frozen=True, slots=True)
 class Poll:
@@ -37,6 +40,10 @@ class Poll:
     """What the node calls itself, where its answer tells it: its address or its ID, in the same form as ``leader``."""
     requests: int = 1
     """How many it took."""
+    identity: tuple[str, ...] = ()
+    """This and the next two: see `confman_tui.systems.interface.Status`."""
+    learner: bool = False
+    proxy: bool = False
 
 
 class NodeState(StrEnum):
@@ -52,6 +59,12 @@ class NodeState(StrEnum):
     """Still names itself for a moment though it no longer leads: another node leads a higher term, or it stepped
     down."""
     FOLLOWER = "follower"
+    LEARNER = "learner"
+    """Follows a leader, but has no vote and refuses clients' requests."""
+    PROXY = "proxy"
+    """Not a member: forwards requests to a leader that it knows."""
+    REMOVED = "removed"
+    """Its member was removed from the cluster, so nothing is expected of it."""
     FOLLOWER_OF_DEAD = "follower_of_dead"
     """Ready, and names a leader that does not answer or no longer leads."""
     STALE_LEADER = "stale_leader"
@@ -78,18 +91,19 @@ FAILED_POLL_STATES: dict[PollKind, NodeState] = {
 }
 """The node's state after a poll without a valid answer."""
 
-WELL_STATES = frozenset({NodeState.LEADER, NodeState.FOLLOWER})
+WELL_STATES = frozenset({NodeState.LEADER, NodeState.FOLLOWER, NodeState.LEARNER, NodeState.PROXY})
 """The node takes part in the cluster: it leads, or follows a working leader."""
 FAILED_STATES = frozenset(FAILED_POLL_STATES.values())
 """The node was polled and gave no valid answer."""
-NO_ANSWER_STATES = FAILED_STATES | {NodeState.UNKNOWN}
-"""Nothing valid is known of the node: it failed, or was not polled yet."""
+NO_ANSWER_STATES = FAILED_STATES | {NodeState.UNKNOWN, NodeState.REMOVED}
+"""Nothing valid is known of the node: it failed, was removed, or was not polled yet."""
 SILENT_STATES = NO_ANSWER_STATES - {NodeState.WRONG}
 """No Confman has answered at the node's address. A node that gave a wrong answer did answer."""
 UNREACHABLE_STATES = frozenset({NodeState.REFUSED, NodeState.SILENT})
 """Nothing at all answers at the node's address."""
 ALARMING_STATES = FAILED_STATES | {NodeState.STALE_LEADER}
 """States shown as an alarm: the node failed, or claims to lead but does not."""
+_NOT_SERVING = frozenset({NodeState.LEARNER, NodeState.REMOVED})
 
 STATE_WORDS: dict[NodeState, str] = {
     NodeState.UNKNOWN: "unknown",
@@ -97,6 +111,9 @@ STATE_WORDS: dict[NodeState, str] = {
     NodeState.ELECTED: "elected, not serving",
     NodeState.FORMER_LEADER: "was leader",
     NodeState.FOLLOWER: "follower",
+    NodeState.LEARNER: "learner",
+    NodeState.PROXY: "client agent",
+    NodeState.REMOVED: "removed",
     NodeState.FOLLOWER_OF_DEAD: "follows a dead leader",
     NodeState.STALE_LEADER: "stale leader",
     NodeState.NOT_READY: "not ready",
@@ -177,10 +194,7 @@ class ClusterView:
         only = next(iter(named)) if len(named) == 1 else None
         if self.leader is not None or only is None or any(view.node == only for view in self.nodes):
             return None
-        # an ID may be that of a node that never answered; an address says which node it is
-        if "://" not in only and any(view.last_answer is None for view in self.nodes):
-            return None
-        return only
+        return only if "://" in only else None  # one that is named by its ID becomes `leader`
 
     @property
     def why_no_leader(self) -> str:
@@ -195,7 +209,17 @@ class ClusterView:
     @property
     def ready(self) -> tuple[str, ...]:
         """Nodes that can serve reads: those that last answered with 200."""
-        return tuple(view.node for view in self.nodes if view.ready)
+        return tuple(view.node for view in self.nodes if view.ready and view.state not in _NOT_SERVING)
+
+    @property
+    def present(self) -> tuple[NodeView, ...]:
+        """`nodes` without those that were removed from the cluster."""
+        return tuple(view for view in self.nodes if view.state is not NodeState.REMOVED)
+
+    @property
+    def readable(self) -> tuple[str, ...]:
+        """The endpoints that should serve reads, whether or not they are up."""
+        return tuple(view.node for view in self.nodes if view.state not in _NOT_SERVING)
 
 
 class FactKind(StrEnum):
@@ -215,12 +239,24 @@ class FactKind(StrEnum):
     SPLIT_CLAIM = "split_claim"
     """Two nodes claim to lead the same term."""
     LEADER_ELSEWHERE = "leader_elsewhere"
-    """All answering nodes follow a leader that is not one of the configured nodes. ``detail`` is its address or ID."""
+    """All answering nodes follow a leader that is not one of the configured nodes. ``detail`` is its address."""
     NODE_DOWN = "node_down"
     NOT_ANSWERING = "not_answering"
     NODE_WRONG = "node_wrong"
     """It answers, but not like Confman."""
     NODE_BACK = "node_back"
+    MEMBER_ADDED = "member_added"
+    MEMBER_UPDATED = "member_updated"
+    """Its name or address changed, as when a new etcd member first starts."""
+    MEMBER_PROMOTED = "member_promoted"
+    MEMBER_DEMOTED = "member_demoted"
+    MEMBER_REMOVED = "member_removed"
+    CLUSTER_REPLACED = "cluster_replaced"
+
+    @property
+    def changes_membership(self) -> bool:
+        """Whether it is a change of the membership, which `Fact.detail` describes in full."""
+        return self.startswith("member_") or self is FactKind.CLUSTER_REPLACED
 
 
 @dataclass(frozen=True, slots=True)

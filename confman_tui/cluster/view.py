@@ -9,7 +9,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.leadership import ELECTED_S, ClusterRecord, NodeRecord
+from confman_tui.cluster.leadership import ELECTED_S, ClusterRecord
+from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.node_record import NodeRecord
 from confman_tui.cluster.states import FAILED_STATES, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
 
 _FAILURE_FACTS: dict[NodeState, FactKind] = {
@@ -23,16 +25,15 @@ _FAILURE_FACTS: dict[NodeState, FactKind] = {
 class ViewMachine:
     """Takes polls in the order in which they ended, and returns each change once, as a `Fact`."""
 
-    def __init__(self, nodes: Sequence[str]) -> None:
+    def __init__(self, nodes: Membership | Sequence[str]) -> None:
         """
         Args:
-            nodes: base URLs of the configured nodes, at least one.
+            nodes: the membership, or the endpoints of all voters.
         """
-        self._order = tuple(nodes)
-        self._known = ClusterRecord(self._order)
+        self._known = ClusterRecord(nodes if isinstance(nodes, Membership) else Membership.assumed(nodes))
         self.names = self._known.names
         """What the nodes' names for each other mean."""
-        self._short = short_names(self._order)
+        self._short = short_names(self._known.nodes)
         self._elected: set[tuple[str, int]] = set()
         """Elections, split claims and stale leaders that were already reported."""
         self._split: set[tuple[str, int]] = set()
@@ -50,8 +51,18 @@ class ViewMachine:
 
     def _what_shows(self) -> tuple[object, ...]:
         known = self._known
-        views = (known.nodes[node].view for node in self._order)
-        return known.leader, known.term, *((view.state, view.term) for view in views)
+        views = (node.view for node in known.nodes.values())
+        return known.membership, known.leader, known.term, *((view.state, view.term) for view in views)
+
+    @property
+    def membership(self) -> Membership:
+        """A new one takes effect on the nodes' states with the next poll."""
+        return self._known.membership
+
+    @membership.setter
+    def membership(self, membership: Membership) -> None:
+        self._known.set_membership(membership)
+        self._short = short_names(membership.endpoints)
 
     @property
     def last_good(self) -> float | None:
@@ -79,8 +90,9 @@ class ViewMachine:
         """The present view, with the time ``at``."""
         known = self._known
         since = known.leader_since if known.leader is not None else None
-        views = tuple(known.nodes[node].view for node in self._order)
-        return ClusterView(at, views, known.leader, known.term, since)
+        views = tuple(node.view for node in known.nodes.values())
+        membership = known.membership if known.membership.reported or known.membership.unreadable else None
+        return ClusterView(at, views, known.leader, known.term, since, membership)
 
     def apply(self, poll: Poll) -> tuple[Fact, ...]:
         """Take one poll, and return the changes that it shows, in causal order.
@@ -105,7 +117,7 @@ class ViewMachine:
         if known.settle_leader(node, poll):
             if leader is not None:
                 since_good = poll.sent - last_good if last_good is not None else 0.0
-                why = self._why_lost(known.nodes[leader])
+                why = self._why_lost(known.nodes[leader]) if leader in known.nodes else "no endpoint follows it"
                 self._emit(FactKind.LEADER_LOST, poll, max(0.0, since_good), leader, leader_term, why)
             if known.leader is not None:
                 self._emit(FactKind.LEADER_SERVING, poll, uncertainty, known.leader, known.leader_term)
@@ -121,6 +133,7 @@ class ViewMachine:
     def _emit(
         self, kind: FactKind, poll: Poll, uncertainty: float, node: str | None, term: int | None, detail: str = ""
     ) -> None:
+        term = None if term == -1 else term  # a client agent reports none
         self._facts.append(Fact(kind, poll.sent, node, term, detail, uncertainty, poll.answered))
 
     def _name(self, node: str | None) -> str:
@@ -143,8 +156,8 @@ class ViewMachine:
                 self._emit(FactKind.NODE_BACK, poll, uncertainty, node.url, poll.term)
             return
         node.view = replace(node.view, ready=False, detail=poll.detail)
-        fact = _FAILURE_FACTS[self._known.state(node)]
-        if fact is not _FAILURE_FACTS.get(before):
+        fact = _FAILURE_FACTS.get(self._known.state(node))
+        if fact is not None and fact is not _FAILURE_FACTS.get(before):
             self._emit(fact, poll, uncertainty, node.url, node.view.term, poll.detail)
 
     def _why_lost(self, node: NodeRecord) -> str:
@@ -241,10 +254,10 @@ class ViewMachine:
 
     def _note_agreement(self, poll: Poll, uncertainty: float) -> None:
         known = self._known
-        live = [node for node in known.nodes.values() if node.answering]
+        live = [node for node in known.nodes.values() if node.answering and not node.proxy]
         named = {(node.names if node.ready else None, node.term) for node in live}
         on, term = next(iter(named)) if len(named) == 1 else (None, -1)
-        all_asked = all(node.poll is not None for node in known.nodes.values())
+        all_asked = all(node.poll is not None for node in known.nodes.values()) or self._agreed
         if term != known.term or not all_asked:
             on = None
         if on != self._agreed_on:

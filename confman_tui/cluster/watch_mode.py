@@ -195,8 +195,8 @@ def agrees(view: ClusterView) -> bool:
         return False
     return all(
         node.state in FAILED_STATES
-        or (node.state in WELL_STATES and node.names_leader == view.leader and node.term == view.term)
-        for node in view.nodes
+        or (node.state in WELL_STATES and node.names_leader == view.leader and node.term in (None, view.term))
+        for node in view.present
     )
 
 

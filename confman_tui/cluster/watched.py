@@ -72,4 +72,4 @@ class Watched:
 
     def answers(self) -> Mapping[str, bool]:
         """Whether each node answers, by base URL."""
-        return {node.node: node.state not in NO_ANSWER_STATES for node in self.view.nodes} if self.view else {}
+        return {node.node: node.state not in NO_ANSWER_STATES for node in self.view.present} if self.view else {}

@@ -22,6 +22,7 @@ from confman_tui.history.operation import WRITES, Kind, Operation, OperationSink
 from confman_tui.observer.messages import (
     BeAlert,
     BookWrites,
+    MembersRead,
     ModeChanged,
     NodePolled,
     NodeScraped,
@@ -87,6 +88,7 @@ class Observer:
         on_register: Callable[[Operation], None] = lambda operation: None,
         on_return: Callable[[Operation], None] = lambda operation: None,
         on_scrape: Callable[[NodeScrape], None] = lambda scrape: None,
+        on_members: Callable[[MembersRead], None] = lambda read: None,
         command: Sequence[str] | None = None,
     ) -> None:
         """
@@ -102,11 +104,12 @@ class Observer:
             on_register: called with each operation on one of them that has ended.
             on_return: called with each operation that was done because a node returned (`watch_return`).
             on_scrape: called with each scrape: every 5 s, or every second while the watch is alert.
+            on_members: called when the membership has changed.
             command: stands for the process's command line (tests).
         """
         self._options = options
         self._writes, self._write_times = writes, write_times
-        self._on_poll = on_poll
+        self._on_poll, self._on_members = on_poll, on_members
         self._on_trouble, self._on_mode = on_trouble, on_mode
         self._clock = clock
         self._on_register = on_register
@@ -318,6 +321,11 @@ class Observer:
             case NodePolled(poll):
                 self.polls += poll.requests
                 self._on_poll(poll)
+            case MembersRead(membership):
+                self.polls += 1
+                if membership is not None:
+                    self._options = replace(self._options, nodes=membership.endpoints, membership=membership)
+                    self._on_members(message)
             case NodeScraped(scrape):
                 self.scrapes += 1
                 self._on_scrape(scrape)

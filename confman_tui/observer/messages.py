@@ -8,6 +8,7 @@ import msgspec
 
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.tls import MACHINE_CAS, TlsOptions
+from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import Poll
 from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S, WatchPace
 from confman_tui.history.operation import Operation
@@ -39,6 +40,10 @@ class ObserverOptions:
     """Whether the nodes are asked for their metrics."""
     access: Access = CONFMANS_ACCESS
     """What the nodes are, and who asks them."""
+    membership: Membership | None = None
+    """As last read, with ``nodes`` as its endpoints; None: they are the voters."""
+    discover: bool = False
+    """Whether members that join get an endpoint."""
 
 
 # -- to the observer
@@ -120,6 +125,16 @@ class NodePolled(msgspec.Struct, frozen=True, tag=True):
     poll: Poll
 
 
+class MembersRead(msgspec.Struct, frozen=True, tag=True):
+    """The member list was requested."""
+
+    membership: Membership | None
+    """None unless it changed."""
+    at: float
+    uncertainty_s: float
+    """Time since it was last read."""
+
+
 class NodeScraped(msgspec.Struct, frozen=True, tag=True):
     """A node was asked for its metrics."""
 
@@ -165,6 +180,7 @@ class ObserverCrashed(msgspec.Struct, frozen=True, tag=True):
 ToProgram = (
     Polling
     | NodePolled
+    | MembersRead
     | NodeScraped
     | ModeChanged
     | ProbeWriteStarted

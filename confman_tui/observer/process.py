@@ -18,7 +18,7 @@ from contextlib import suppress
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.clients.tls import context_for
 from confman_tui.cluster.polling import Poller
-from confman_tui.cluster.states import FactKind, Poll, PollKind
+from confman_tui.cluster.states import ClusterView, FactKind, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.cluster.watch_mode import WatchMode
 from confman_tui.core import event_loop as loops
@@ -26,9 +26,11 @@ from confman_tui.core.child_process.inside import STDIN, end_with_program, keep_
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.observer.members import MemberWatch
 from confman_tui.observer.messages import (
     BeAlert,
     BookWrites,
+    MembersRead,
     ModeChanged,
     NodePolled,
     NodeScraped,
@@ -64,7 +66,7 @@ class Watch:
         self._clock: Clock = lambda: offset + monotonic()
         self._outbox = Outbox(send)
         self._pace = options.pace
-        self._machine = ViewMachine(options.nodes)
+        self._machine = ViewMachine(options.membership or options.nodes)
         self._running = False
         self._may_write = False
         """Whether writes besides the load's are allowed: the probe was started and is not off."""
@@ -72,7 +74,6 @@ class Watch:
         """Nodes whose return is being measured; until that is over, the watch stays alert."""
         self._mode = WatchMode(self._clock())
         self._writes = ReportedWrites(self._outbox, SharedWriteTimes(options.write_times), self._clock, self._on_sign)
-        self._nodes = options.nodes
         tls, system = context_for(options.nodes, options.tls), SYSTEMS[options.access.system]
         timeout_s = options.probe_timeout_s
         self._client = ConfmanClient(
@@ -107,6 +108,9 @@ class Watch:
             if options.metrics
             else None
         )
+        self._members = MemberWatch(
+            self._machine.membership, self._client, self._on_members, self._clock, discover=options.discover
+        )
         others = self._machine.names.others
         self._client.know_others(others)
         self._registers = ReportedRegisters(options, self._worth_writing_to, self._outbox, self._clock, tls, others)
@@ -114,7 +118,7 @@ class Watch:
             self._client,
             self._writes,
             self._last_write,
-            lambda: self._machine.view(self._clock()).answering or options.nodes,
+            self._serving,
             probe_s=self._pace.probes_every(alert=True, running=False),
             timeout_s=timeout_s,
             booking=False,
@@ -145,7 +149,7 @@ class Watch:
             case BeAlert(reason):
                 self._on_sign(reason)
             case StartRegisters(run_id):
-                await self._registers.start(run_id, alert=self._mode.alert)
+                await self._registers.start(run_id, self._machine.membership.serving, alert=self._mode.alert)
             case StopRegisters():
                 await self._registers.stop()
                 self._outbox.put(RegistersStopped(), at_once=True)
@@ -163,6 +167,7 @@ class Watch:
 
     async def close(self) -> None:
         """End everything."""
+        await self._members.stop()
         await self._poller.stop()
         if self._scraper is not None:
             await self._scraper.stop()
@@ -173,7 +178,28 @@ class Watch:
     def _worth_writing_to(self) -> Sequence[str]:
         """The leader if known, else the nodes that answer, else all."""
         view = self._machine.view(self._clock())
-        return (view.leader,) if view.leader in self._nodes else view.answering or self._nodes
+        return (view.write_endpoint,) if view.write_endpoint else self._serving()
+
+    def _serving(self) -> Sequence[str]:
+        """The endpoints that may get writes: those that respond or, if none does, all."""
+        membership, answering = self._machine.membership, self._machine.view(self._clock()).answering
+        serving = membership.serving or membership.removed or membership.endpoints
+        return [url for url in serving if url in answering] or serving
+
+    def _on_members(self, read: MembersRead) -> None:
+        self._outbox.put(read, at_once=read.membership is not None)
+        if read.membership is not None:
+            self._machine.membership = read.membership
+            self._client.nodes = read.membership.endpoints
+            self._poller.add(read.membership.endpoints)
+            if self._scraper is not None:
+                self._scraper.add(read.membership.endpoints)
+
+    def _read_members(self, poll: Poll, view: ClusterView) -> None:
+        if self._members.read_if_due(poll, view, self._poller.poll_s) and not self._mode.alert:
+            # The request replaces one poll, of a follower if there is one, so that a calm cluster gets no more.
+            followers = [url for url in view.ready if url != view.leader] or [poll.node]
+            self._poller.skip(followers[int(view.at) % len(followers)])
 
     # -- calm or alert
 
@@ -212,6 +238,7 @@ class Watch:
         if poll.kind is PollKind.NOT_SENT:
             self._outbox.put(NodePolled(poll))
             return
+        poll = self._members.screen(poll)
         facts = self._machine.apply(poll)
         now = self._clock()
         view = self._machine.view(now)
@@ -220,8 +247,9 @@ class Watch:
         if changed or (not self._returning and self._mode.tick(now, view, started, acknowledged)):
             self._mode_changed()
         for fact in facts:
-            if fact.kind is FactKind.LEADER_SERVING and fact.node is not None:
-                self._probe.nudge(fact.node)
+            if fact.kind is FactKind.LEADER_SERVING and view.write_endpoint is not None:
+                self._probe.nudge(view.write_endpoint)
+        self._read_members(poll, view)
         if self._scraper is not None and poll.kind is PollKind.ANSWER:
             self._scraper.polled(poll.node, self._poller.poll_s, self._mode.alert)
         self._outbox.put(NodePolled(poll), at_once=bool(facts) or self._machine.changed)

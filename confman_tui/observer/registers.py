@@ -58,10 +58,10 @@ class ReportedRegisters:
         self._beside_run: _Running | None = None
         self._of_returns: dict[str, _Running] = {}
 
-    async def start(self, run_id: str, *, alert: bool) -> None:
-        """Begin with registers of that run; ``alert``: see `set_alert`."""
+    async def start(self, run_id: str, nodes: Sequence[str], *, alert: bool) -> None:
+        """Begin with registers of that run, read from these nodes; ``alert``: see `set_alert`."""
         await self.stop()
-        self._beside_run = self._begin(self._options.nodes, run_id, self._options.registers)
+        self._beside_run = self._begin(nodes, run_id, self._options.registers)
         self.set_alert(alert)
 
     def set_alert(self, alert: bool) -> None:

@@ -122,12 +122,20 @@ class Scraper:
             identity: headers with the key, for nodes that want it.
         """
         tls = tls if tls is not None else plain_context()
-        self._nodes = {node: _NodeScraper(node, clock, tls, metrics, identity or {}) for node in nodes}
+        self._scraper_for: Callable[[str], _NodeScraper] = lambda node: _NodeScraper(
+            node, clock, tls, metrics, identity or {}
+        )
+        self._nodes: dict[str, _NodeScraper] = {}
+        self.add(nodes)
         self._report = report
         self._clock = clock
         self._next: asyncio.TimerHandle | None = None
         """The timer of the next scrape."""
         self._tasks: set[asyncio.Task[None]] = set()
+
+    def add(self, nodes: Iterable[str]) -> None:
+        """Also scrape those of these nodes that are new."""
+        self._nodes |= {node: self._scraper_for(node) for node in nodes if node not in self._nodes}
 
     def polled(self, node: str, poll_s: float, alert: bool) -> None:
         """The node has answered a poll; the next one is due ``poll_s`` later. It is scraped in between if it is due and

@@ -203,6 +203,8 @@ def refused_words(event: SweepRefused) -> str:
 
 
 def _fact(fact: Fact, name: Name) -> EventLine:
+    if fact.kind.changes_membership:
+        return EventLine(fact.at, "±", fact.detail, Topic.CLUSTER, Level.INFO)
     node = name(fact.node)
     term = f", term {fact.term}" if fact.term is not None else ""
     detail = f" ({fact.detail})" if fact.detail else ""

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.caught_up import DOWN_FOR_GOOD_S, Behind, CatchUp, awaited, why_behind
+from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 
 A, B, C = (f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
@@ -86,11 +87,13 @@ def behind(node, held, *, answers=True):
     ],
 )
 def test_the_nodes_that_are_waited_for(some, hurt, names):
-    assert [one.node for one in awaited(some, 3, hurt, 100.0, 30.0)] == names
+    assert [one.node for one in awaited(some, Membership.assumed((A, B, C)), hurt, 100.0, 30.0)] == names
 
 
 def test_a_node_that_was_down_before_the_run_is_not_waited_for():
     some = [behind(C, 3.0, answers=False)]
-    assert [one.node for one in awaited(some, 3, [], 100.0, 30.0, 96.0)] == [C]
-    assert awaited(some, 3, [], 100.0, 30.0, 98.0) == ()
-    assert [one.node for one in awaited([behind(C, 3.0)], 3, [], 100.0, 30.0, 98.0)] == [C], "it answers"
+    assert [one.node for one in awaited(some, Membership.assumed((A, B, C)), [], 100.0, 30.0, 96.0)] == [C]
+    assert awaited(some, Membership.assumed((A, B, C)), [], 100.0, 30.0, 98.0) == ()
+    assert [one.node for one in awaited([behind(C, 3.0)], Membership.assumed((A, B, C)), [], 100.0, 30.0, 98.0)] == [
+        C
+    ], "it answers"

@@ -24,7 +24,7 @@ _ROLES = {
     "#00795c": "state-leader",
     "#0b6cb0": "state-elected",
     "#8a5a12": "state-former_leader state-stale_leader",
-    QUIET: "state-follower state-unknown",
+    QUIET: "state-follower state-unknown state-learner state-proxy state-removed",
     "#b06a00": "state-not_ready",
     "#86438a": "state-follower_of_dead",
     "#6a3d9a": "state-silent",

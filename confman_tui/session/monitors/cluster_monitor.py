@@ -18,6 +18,8 @@ from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import Drained
 from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.member_changes import changes
+from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import STATE_WORDS, ClusterView, Fact, NodeState, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
@@ -28,7 +30,7 @@ from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
 from confman_tui.observer.client import Observer
-from confman_tui.observer.messages import ObserverOptions
+from confman_tui.observer.messages import MembersRead, ObserverOptions
 from confman_tui.session.events import (
     ClusterChanged,
     FactObserved,
@@ -115,13 +117,12 @@ class Monitor:
             on_view: gets the view after each poll, before anybody else.
             clock: the clock for all times.
         """
-        self.nodes = options.nodes
-        self.names = short_names(self.nodes)
+        self.names = short_names(options.nodes)
         self.facts = SYSTEMS[options.access.system].facts
         self.windows = []
         self._emit, self._on_view = emit, on_view
         self._clock = clock
-        self.machine = ViewMachine(self.nodes)
+        self.machine = ViewMachine(options.membership or options.nodes)
         write_times = SharedWriteTimes()
         self.book = HistoryRecorder(write_times, self._on_load_trouble)
         self.pace = options.pace
@@ -137,6 +138,7 @@ class Monitor:
             on_register=self._on_register,
             on_return=lambda operation: self.on_return(operation),
             on_scrape=self._on_scrape,
+            on_members=self._on_members,
         )
         self.on_register = self.on_return = lambda operation: None
         self._untrusted = {}
@@ -204,6 +206,16 @@ class Monitor:
         return WatchUse(self.pace, observer.polls, observer.probe_writes, observer.alert_seconds(), observer.scrapes)
 
     # -- what is known
+
+    @property
+    def membership(self) -> Membership:
+        """The cluster's present members."""
+        return self.machine.membership
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """All endpoints. With ``--discover`` they can become more."""
+        return self.machine.membership.endpoints
 
     @property
     def view(self) -> ClusterView:
@@ -284,6 +296,14 @@ class Monitor:
     def _on_register(self, operation: Operation) -> None:
         self.on_register(operation)
         self.on_return(operation)
+
+    def _on_members(self, read: MembersRead) -> None:
+        assert read.membership is not None
+        before, self.machine.membership = self.membership, read.membership
+        self.names.update(short_names(self.nodes))
+        for fact in changes(before, self.membership, read.at, read.uncertainty_s):
+            self._emit(FactObserved(fact))
+            self.listener.on_fact(fact)
 
     def _on_poll(self, poll: Poll) -> None:
         lacking, self._lacking = self._lacking, poll.detail if poll.kind is PollKind.NOT_SENT else ""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from dataclasses import replace
 
 from confman_tui.checks.durability.verification import verify
 from confman_tui.clients.leader_requests import StoppedError
@@ -30,7 +31,7 @@ async def verify_run(session: Session, run: ScenarioRun, log: OperationLog) -> V
     verification = await verify(
         cluster.client,
         log,
-        [node for node in cluster.nodes if node not in {one.node for one in absent}],
+        [node for node in cluster.monitor.view.readable if node not in {one.node for one in absent}],
         mode=settings.verify.mode,
         sample=settings.verify.sample,
         payload_bytes=run.plan.payload_bytes,
@@ -43,6 +44,11 @@ async def verify_run(session: Session, run: ScenarioRun, log: OperationLog) -> V
         standing=standing,
         phantoms=phantoms,
     )
+    read = cluster.monitor.view.readable
+    skipped = [member.name for member in cluster.monitor.membership.members if member.endpoint not in read]
+    if verification.checked and skipped:
+        note = f"not read from {', '.join(skipped)} (no endpoint, or a learner)"
+        verification = replace(verification, note="; ".join(filter(None, (verification.note, note))))
     if verification.asked and session.late is not None:
         await session.late.keep(run, log, phantoms)
     session.emit(VerificationEnded(run.name, verification))
@@ -86,7 +92,7 @@ class _Standing:
     def look(self, view: ClusterView) -> tuple[Behind, ...]:
         """Take a view, and return the nodes that are worth waiting for."""
         self._behind = self._catch_up.behind(view, self._returned())
-        return awaited(self._behind, len(view.nodes), self._hurt(view), view.at, self._wait_s, self._run_began)
+        return awaited(self._behind, view.membership, self._hurt(view), view.at, self._wait_s, self._run_began)
 
     def _returned(self) -> dict[str, float]:
         """When each node with a fault was last brought back."""

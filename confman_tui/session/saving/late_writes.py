@@ -74,9 +74,12 @@ class LateCheck:
 
     async def _read(self) -> None:
         monitor, writes = self._cluster.monitor, self._writes
+        nodes = monitor.view.readable
         reading, stop = LateReading(total=len(writes)), asyncio.Event()
         task = asyncio.create_task(
-            writes.read(self._cluster.client, monitor.answering(), self._cluster.nodes, stop, reading)
+            writes.read(
+                self._cluster.client, [node for node in monitor.answering() if node in nodes], nodes, stop, reading
+            )
         )
         leaving = asyncio.create_task(self._leaving.wait())
         await asyncio.wait({task, leaving}, return_when=asyncio.FIRST_COMPLETED)

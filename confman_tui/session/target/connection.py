@@ -17,6 +17,7 @@ from confman_tui.clients.client import ConfmanClient
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
+from confman_tui.cluster.member_changes import limitations
 from confman_tui.cluster.states import ClusterView
 from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S, WatchPace
 from confman_tui.core import paths
@@ -34,11 +35,11 @@ from confman_tui.session.monitors.incidents import IncidentTracker
 from confman_tui.session.monitors.read_check import ReadCheck, pace_of
 from confman_tui.session.target.dataset import Dataset
 from confman_tui.session.target.existing_data import ExistingData
-from confman_tui.session.target.finding import ClusterFound
+from confman_tui.session.target.finding import ClusterFound, secret_for
+from confman_tui.session.target.one_cluster import require_one_cluster
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_kinds import HURTING, FaultKind
 from confman_tui.settings.fault_means import FaultMeans
-from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.scenarios import Reads
 from confman_tui.settings.setting import WATCH
 from confman_tui.settings.tiers import BEGINNING
@@ -120,7 +121,7 @@ class Connection:
             clock: the clock for all times.
             ending: set when the program must end; None: never.
         """
-        self.nodes = nodes = found.nodes
+        nodes = found.nodes
         self.found = found
         self.demo = demo
         self._settings = settings
@@ -150,6 +151,8 @@ class Connection:
             registers=pace_of(settings),
             metrics=not settings.no_metrics,
             access=found.access,
+            membership=found.membership,
+            discover=settings.discover,
         )
         self.monitor = Monitor(watching, emit, self.on_view, clock)
         for client in (self.client, self._data_client):
@@ -160,6 +163,11 @@ class Connection:
         self.dataset = (ExistingData if settings.read_only else Dataset)(
             settings, self._data_client, self.monitor, emit, stop, clock, ending
         )
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """All endpoints, given or discovered."""
+        return self.monitor.nodes
 
     @property
     def system(self) -> System:
@@ -179,9 +187,7 @@ class Connection:
     @property
     def secret(self) -> str:
         """The API key, for a system that takes one; the default one is Confman's."""
-        key = self._settings.api_key
-        is_for_it = self.system is CONFMAN or key != BY_NAME["api-key"].default
-        return key if self.system.facts.takes_key and is_for_it else ""
+        return secret_for(self.system, self._settings)
 
     def _cpu_meter(self) -> CpuMeter:
         demo, engine = self.demo, self._engine
@@ -194,9 +200,10 @@ class Connection:
 
     @property
     def _nodes_in_turn(self) -> tuple[str, ...]:
-        """The nodes starting with the entry, in the order in which users are assigned."""
-        first = self.nodes.index(self.entry)
-        return (*self.nodes[first:], *self.nodes[:first])
+        """The endpoints that get load, starting with the entry, in the order in which users are assigned."""
+        serving = self.monitor.membership.serving
+        first = serving.index(self.entry) if self.entry in serving else 0
+        return (*serving[first:], *serving[:first])
 
     def _fault_injector(self) -> FaultInjector:
         nodes, clock, answering, demo = self.nodes, self._clock, self.monitor.answering, self.demo
@@ -215,7 +222,9 @@ class Connection:
             for ended in self.demo.take_ended():
                 notice = NoticeGiven(Level.ERROR, ended.sentence, self._clock(), node=ended.node, word=ended.word)
                 self._emit(notice)
-        self._engine.set_targets(view.leader, view.ready, self._nodes_in_turn, self.monitor.machine.names.others)
+        self._engine.set_targets(
+            view.write_endpoint, view.ready, self._nodes_in_turn, self.monitor.machine.names.others
+        )
 
     # -- life
 
@@ -236,7 +245,11 @@ class Connection:
         await self.monitor.start()
         self.watch.start()
         await self.monitor.wait_all_polled(FIRST_POLLS_S)
+        await require_one_cluster(self.monitor, writing=self._settings.command != WATCH)
         self.monitor.refuse_foreign()
+        if self.monitor.answering():
+            for text in limitations(self.monitor.membership, discover=self._settings.discover):
+                self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
         if self._settings.command == WATCH:
             return
         leader = await self.wait_for_leader(Phase.FINDING)
@@ -244,7 +257,7 @@ class Connection:
             await self.client.list_namespaces(leader)
 
     async def wait_for_leader(self, phase: Phase = Phase.WAITING) -> str | None:
-        """The serving leader; waits up to ``--wait`` for it and shows the progress. None after a stop.
+        """The endpoint for writes; waits up to ``--wait`` for a leader and shows the progress. None after a stop.
 
         Args:
             phase: the phase in which the wait is shown. `Phase.WAITING` begins only if the wait takes more than a
@@ -256,7 +269,7 @@ class Connection:
         """
         monitor, wait_s, stop = self.monitor, self._settings.wait_s, self._stop
         began, announced = self._clock(), phase is not Phase.WAITING
-        while monitor.view.leader is None and not stop.is_set():
+        while monitor.view.write_endpoint is None and not stop.is_set():
             if phase is Phase.FINDING:
                 # a node whose first answer was late, or was none, may turn out to be something else
                 monitor.refuse_foreign()
@@ -269,9 +282,9 @@ class Connection:
                     announced = True
                 self._emit(ProgressMade(phase, round(waited), round(wait_s), 0.0, wait_s - waited))
             await monitor.wait_for(
-                lambda view: view.leader is not None or stop.is_set(), min(PROGRESS_EVERY_S, wait_s - waited)
+                lambda view: view.write_endpoint is not None or stop.is_set(), min(PROGRESS_EVERY_S, wait_s - waited)
             )
-        return monitor.view.leader
+        return monitor.view.write_endpoint
 
     async def count_entries(self) -> int | None:
         """The number of entries on the cluster; the count continues through elections. None after a stop.
@@ -281,11 +294,12 @@ class Connection:
         """
         if await self.wait_for_leader() is None:
             return None
-        requests = LeaderRequests(lambda: self.monitor.view.leader, self._stop)
+        requests = LeaderRequests(lambda: self.monitor.view.write_endpoint, self._stop)
 
         async def count(node: str) -> int:
             # The view may be some polls old, and name a leader that has just been restarted.
-            await self.client.check_leads(node)
+            if not self.monitor.view.leader_is_unlisted:
+                await self.client.check_leads(node)
             try:
                 return await self.client.count_entries(node)
             except KeyReadOnlyError:  # this user may see only the benchmark's keys
@@ -306,6 +320,12 @@ class Connection:
         view = self.monitor.view
         summary: dict[str, object] = {"nodes": list(self.nodes), "leader": view.leader, "term": view.term}
         summary["system"] = self.found.title
+        if view.membership.reported:
+            summary["cluster_id"] = view.membership.cluster_id or None
+            summary["members"] = [
+                {"id": member.id, "name": member.name, "endpoint": member.endpoint, "voter": member.voter}
+                for member in view.membership.members
+            ]
         return {**summary, "insecure": True} if self.insecure else summary
 
     def _possible_faults(self) -> tuple[FaultKind, ...]:

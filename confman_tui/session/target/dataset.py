@@ -103,7 +103,7 @@ class Dataset:
         return namespaces_of(self.tier)
 
     def _leader(self) -> str | None:
-        return self._monitor.view.leader
+        return self._monitor.view.write_endpoint
 
     @property
     def usual_bytes(self) -> int:

@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from confman_tui.clients.addresses import check_resolves, default_nodes, parse_node, parse_nodes
+from confman_tui.clients.client import ConfmanClient
 from confman_tui.clients.detection import Found, find_system
-from confman_tui.clients.tls import TlsOptions, context_for
+from confman_tui.clients.tls import TlsOptions, context_for, make_context
+from confman_tui.cluster.discovery import TIMEOUT_S, read_membership
+from confman_tui.cluster.membership import Membership
 from confman_tui.core import event_loop
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.values.numbers import size_words
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, SYSTEMS
-from confman_tui.systems.interface import Access, Account
+from confman_tui.systems.interface import Access, Account, System
+from confman_tui.systems.members import ListsMembers
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +32,8 @@ class ClusterFound:
     """Of the nodes' program; empty where it is not known."""
     assumed: bool = False
     """Whether no node has answered yet, so that they may be another system."""
+    membership: Membership | None = None
+    """With ``nodes`` as its endpoints; None if the system does not list its members."""
 
     @property
     def title(self) -> str:
@@ -50,6 +56,29 @@ def nodes_of(settings: Settings) -> tuple[str, ...]:
     return nodes
 
 
+def secret_for(system: System, settings: Settings) -> str:
+    """The API key, for a system that takes one; the default one is Confman's."""
+    is_for_it = system is CONFMAN or settings.api_key != BY_NAME["api-key"].default
+    return settings.api_key if system.facts.takes_key and is_for_it else ""
+
+
+async def _with_members(found: ClusterFound, settings: Settings) -> ClusterFound:
+    """Add the membership, and with ``--discover`` the other members' endpoints."""
+    system = SYSTEMS[found.access.system]
+    if not isinstance(system, ListsMembers):
+        return found
+    # Members may advertise https although the given endpoints are http.
+    options = TlsOptions.of(settings)
+    tls = make_context(options) if settings.discover else context_for(found.nodes, options)
+    timeout_s = max(TIMEOUT_S, 4 * settings.poll_timeout_s)
+    async with ConfmanClient(
+        secret_for(system, settings), nodes=found.nodes, tls=tls, access=found.access, timeout_s=timeout_s
+    ) as client:
+        membership = await read_membership(client, found.nodes, discover=settings.discover, timeout_s=timeout_s)
+        access = replace(found.access, account=client.account)
+    return replace(found, nodes=membership.endpoints, membership=membership, access=access)
+
+
 async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> ClusterFound:
     """The nodes, and what they are.
 
@@ -58,7 +87,8 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
         demo: the nodes of the demo cluster, which is Confman unless another system is named; empty: it is not used.
 
     Raises:
-        UsageError: a node is malformed or does not resolve, or a setting does not fit the system.
+        UsageError: a node is malformed or does not resolve, a setting does not fit the system, or the nodes
+            belong to different clusters.
         ClusterError: the nodes are none of the known systems.
     """
     nodes = demo or nodes_of(settings)
@@ -82,4 +112,5 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
             f"--payload: {size_words(largest)} is too large; {facts.title} takes {size_words(facts.largest_value)}"
         )
     access = Access(facts.name, Account.of(settings.user, settings.password), settings.consistency or "")
-    return ClusterFound(nodes, access, found.version if found is not None else "", found is None and known is None)
+    cluster = ClusterFound(nodes, access, found.version if found is not None else "", found is None and known is None)
+    return await _with_members(cluster, settings)

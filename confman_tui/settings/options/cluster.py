@@ -34,6 +34,11 @@ class ClusterOptions:
         listed=True,
     )
     """The nodes as they were written, separated by commas; None: the default ones on the entry's host."""
+    discover: bool = _option(
+        "--discover",
+        NEEDS_CLUSTER,
+        "etcd and Consul: also use the addresses that the other members advertise; they get your credentials",
+    )
     api_key: str = _option(
         "--api-key KEY",
         NEEDS_CLUSTER | {WORKER},

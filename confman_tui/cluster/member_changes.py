@@ -1,0 +1,58 @@
+"""Describes a membership and its changes. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from confman_tui.cluster.membership import Member, Membership
+from confman_tui.cluster.states import Fact, FactKind
+
+
+def changes(before: Membership, after: Membership, at: float, uncertainty_s: float = 0.0) -> tuple[Fact, ...]:
+    """One fact for each difference; its ``detail`` is a whole sentence. The first member list is not a change."""
+    if not (before.reported and after.reported):
+        return ()
+    voters = len(after.voters)
+    size = f"{voters} voter{'s' * (voters != 1)}, quorum {after.quorum}"
+    return tuple(
+        Fact(kind, at, member.label if member else None, None, f"{text}; {size}", uncertainty_s, at)
+        for kind, member, text in _differences(before, after)
+    )
+
+
+def _differences(before: Membership, after: Membership) -> Iterator[tuple[FactKind, Member | None, str]]:
+    if set(before.identity).isdisjoint(after.identity):
+        yield FactKind.CLUSTER_REPLACED, None, "the endpoints now belong to a different cluster, restored or recreated"
+        return
+    previous = {member.id: member for member in before.members}
+    for member in after.members:
+        old = previous.pop(member.id, None)
+        if old is None:
+            role = "voter" if member.voter else "learner"
+            yield FactKind.MEMBER_ADDED, member, f"member {member.name} added as a {role}"
+            continue
+        if (old.name, old.address) != (member.name, member.address):
+            yield FactKind.MEMBER_UPDATED, member, f"member {old.name} is now {member.name} at {member.address}"
+        if member.voter and not old.voter:
+            yield FactKind.MEMBER_PROMOTED, member, f"member {member.name} promoted to voter"
+        elif old.voter and not member.voter:
+            yield FactKind.MEMBER_DEMOTED, member, f"member {member.name} lost its vote"
+    for member in previous.values():
+        yield FactKind.MEMBER_REMOVED, member, f"member {member.name} removed"
+
+
+def limitations(membership: Membership, *, discover: bool = False) -> Iterator[str]:
+    """What can't be observed or used with these endpoints, one sentence each."""
+    if membership.unreadable:
+        yield f"the membership can't be read, so the given endpoints count as the cluster ({membership.unreadable})"
+    if unlisted := membership.unlisted:
+        remedy = "no usable URL is advertised: add them to --nodes" if discover else "use --discover or --nodes"
+        yield (
+            f"no endpoint for {len(unlisted)} of {len(membership.members)} members "
+            f"({', '.join(member.label for member in unlisted)}), so their state and data are not checked; {remedy}"
+        )
+    for url in membership.proxies:
+        yield f"{url} is a client agent, not a server: it forwards requests and reports no term"
+    for member in membership.members:
+        if member.endpoint is not None and not member.voter:
+            yield f"{member.endpoint} is a learner: it has no vote and gets no load"

@@ -1,0 +1,30 @@
+"""Recognizes a leader that can't be polled by what its followers say. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from confman_tui.cluster.node_record import NodeRecord
+
+
+def witness(nodes: Collection[NodeRecord], min_term: int, known: tuple[str | None, int]) -> NodeRecord | None:
+    """The follower with the latest news of an unlisted leader, or None.
+
+    Only on systems whose nodes identify themselves: elsewhere an unknown name may be an alias of an endpoint.
+
+    Args:
+        nodes: all endpoints.
+        min_term: no leader of a lower term can serve.
+        known: the Raft ID and term of the present leader.
+    """
+    if known[0] is None and any(node.poll is None for node in nodes):
+        return None
+    endpoints = {node.url for node in nodes}
+    servers = [node for node in nodes if node.answering and not node.proxy]
+    current = [node for node in servers if node.term >= min_term] if servers else nodes
+    followers = [node for node in current if node.raft_id and node.ready and node.names not in (None, *endpoints)]
+    # For one poll, etcd may pair the new leader with the old term: a new pair must be seen twice.
+    confirmed = [
+        node for node in followers if node.asked_after(node.named_since) or (node.leader_id, node.term) == known
+    ]
+    return max(confirmed, key=lambda node: (node.term, node.named_since), default=None)

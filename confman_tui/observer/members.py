@@ -1,0 +1,125 @@
+"""Keeps the membership current while the nodes are polled, and screens out nodes of other clusters."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import replace
+
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.cluster.discovery import TIMEOUT_S, discoverable
+from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.states import OTHER_CLUSTER, ClusterView, Poll, PollKind
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import ClusterError
+from confman_tui.core.quorum import quorum_of
+from confman_tui.observer.messages import MembersRead
+from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
+
+EVERY_S = 1.0
+EVERY_POLLS = 4
+"""The member list is read at most once in `EVERY_S`, and at most once in this many polls of a node."""
+UNREADABLE_EVERY_S = 30.0
+"""The interval while it has never been readable: a server may log each denied request."""
+
+
+class MemberWatch:
+    """Driven by the polls, so that it has no timer of its own."""
+
+    def __init__(
+        self,
+        membership: Membership,
+        client: ConfmanClient,
+        report: Callable[[MembersRead], None],
+        clock: Clock,
+        *,
+        discover: bool = False,
+    ) -> None:
+        self._membership = membership
+        self._client = client
+        self._report = report
+        self._clock = clock
+        self._discover = discover
+        self._system = client.system if isinstance(client.system, ListsMembers) else None
+        self._identity = set(membership.identity)
+        self._raft_ids = {m.endpoint: m.raft_id for m in membership.members if m.endpoint and membership.reported}
+        """What each endpoint called itself when it last belonged to this cluster."""
+        self._responding: set[str] = set()
+        self._foreign: set[str] = set()
+        self._proxies = set(membership.proxies)
+        self._read_at = clock()
+        self._due = 0.0
+        self._reading: asyncio.Task[None] | None = None
+
+    def screen(self, poll: Poll) -> Poll:
+        """The poll itself, or a failed one if a node of another cluster responded."""
+        self._responding.discard(poll.node)
+        if self._system is None or poll.own_name is None:
+            return poll
+        if self._is_foreign(poll):
+            self._foreign.add(poll.node)
+            if len(self._foreign & self._raft_ids.keys()) < quorum_of(len(self._raft_ids)):
+                return Poll(poll.node, poll.sent, poll.answered, PollKind.NOT_CONFMAN, detail=OTHER_CLUSTER)
+            # Most of our own nodes changed their identity, as they do when a snapshot is restored.
+            self._identity.clear()
+            self._foreign.clear()
+        self._foreign.discard(poll.node)
+        self._responding.add(poll.node)
+        self._identity.update(poll.identity)
+        self._raft_ids[poll.node] = poll.own_name
+        if poll.proxy:
+            self._proxies.add(poll.node)
+        return poll
+
+    def _is_foreign(self, poll: Poll) -> bool:
+        if poll.identity and self._identity and self._identity.isdisjoint(poll.identity):
+            return True
+        return any(self._raft_ids[url] == poll.own_name for url in self._responding)
+
+    def read_if_due(self, poll: Poll, view: ClusterView, poll_s: float) -> bool:
+        """Start to read the member list from the node that was just polled, if it is time and no node knows better."""
+        if self._system is None or view.at < self._due or self._reading is not None or poll.own_name is None:
+            return False
+        # A node without a leader may have an outdated list, which is only better than none.
+        if poll.node != view.write_endpoint and (view.write_endpoint or self._membership.reported):
+            return False
+        self._due = view.at + max(EVERY_S, EVERY_POLLS * poll_s) - poll_s / 2
+        self._reading = asyncio.create_task(self._read(poll.node), name="member list")
+        return True
+
+    async def stop(self) -> None:
+        """Cancel the request in flight."""
+        if (reading := self._reading) is not None:
+            reading.cancel()
+            await asyncio.gather(reading, return_exceptions=True)
+
+    async def _read(self, node: str) -> None:
+        at, before = self._clock(), self._membership
+        try:
+            async with asyncio.timeout(TIMEOUT_S):
+                listed = await self._client.members(node)
+        except (ClusterError, TimeoutError):
+            listed = None
+        finally:
+            self._reading = None
+        uncertainty_s = at - self._read_at
+        if listed is not None:
+            self._membership, self._read_at = self._updated(listed), at
+        elif not before.reported:
+            self._due = at + UNREADABLE_EVERY_S
+        self._report(MembersRead(self._membership if self._membership != before else None, at, uncertainty_s))
+
+    def _updated(self, listed: MemberList) -> Membership:
+        assert self._system is not None
+        before, rejoin = self._membership, self._system.members_rejoin
+        before = replace(before, proxies=tuple(url for url in before.endpoints if url in self._proxies))
+        after = before.updated(listed, self._raft_ids, rejoin=rejoin, foreign=self._foreign)
+        if not self._discover:
+            return after
+        # TLS was set up, or not, for the schemes that the endpoints had at the start.
+        schemes = tuple(f"{url.partition(':')[0]}:" for url in before.endpoints)
+        new = [url for url, one in discoverable(after).items() if url.startswith(schemes) and one not in before.members]
+        if not new or len(after.endpoints) >= MAX_MEMBERS:
+            return after
+        after = replace(after, endpoints=(*after.endpoints, *new))
+        return after.updated(listed, self._raft_ids, rejoin=rejoin, foreign=self._foreign)

@@ -1,0 +1,43 @@
+"""Checks before the first write that the endpoints are one cluster."""
+
+from __future__ import annotations
+
+from confman_tui.cluster.discovery import MixedClustersError
+from confman_tui.cluster.states import OTHER_CLUSTER, ClusterView, NodeState, NodeView
+from confman_tui.core.errors import UsageError
+from confman_tui.session.monitors.cluster_monitor import Monitor
+
+AGREE_WITHIN_TIMEOUTS = 3
+"""The nodes of one cluster name the same leader, or none, after this many election timeouts."""
+
+
+async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
+    """Raise UsageError if the polls show different clusters, or no endpoint can take load.
+
+    Without a cluster identity (Confman), the only sign is that the nodes keep naming different leaders.
+    """
+    membership = monitor.membership
+    for node in monitor.view.nodes:
+        if node.detail == OTHER_CLUSTER:
+            raise MixedClustersError(f"{node.node} {OTHER_CLUSTER}: list members of one cluster")
+    if writing and all(node.state is NodeState.LEARNER for node in monitor.view.nodes):
+        raise UsageError(f"{membership.endpoints[0]} is a learner, which takes no requests: add a voter to --nodes")
+    if membership.reported:
+        return
+    within_s = AGREE_WITHIN_TIMEOUTS * monitor.facts.longest_election_timeout_s
+    if await monitor.wait_for(lambda view: not _disagreeing(view, writing), within_s):
+        return
+    named = ", ".join(f"{node.node} names {node.names_leader}" for node in _disagreeing(monitor.view, writing))
+    raise MixedClustersError(
+        f"the endpoints have different leaders ({named}), so they belong to different clusters or are partitioned: "
+        "list members of one cluster"
+    )
+
+
+def _disagreeing(view: ClusterView, writing: bool) -> list[NodeView]:
+    nodes = [node for node in view.nodes if node.ready and node.names_leader is not None]
+    followers = [node.node for node in nodes if node.names_leader == view.leader]
+    if not writing and view.membership.spare_votes(followers) >= 0:
+        # A deposed leader that is cut off looks like this, and is what a watch is there to show.
+        nodes = [node for node in nodes if node.state is not NodeState.STALE_LEADER or node.term == view.term]
+    return nodes if len({node.names_leader for node in nodes}) > 1 else []
