@@ -18,7 +18,7 @@ from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui import terminal
-from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, run_axis
+from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.history.history import History
@@ -180,17 +180,8 @@ class BaseApp(CrashKeepingApp):
                 board.show_timeline(shown, axis)
             if Panes.GRAPHS in panes:
                 for graph in board.seen_graphs():
-                    graphs_axis = self.graphs_axis(axis, shown)
-                    graph.show(graph.over(graphs_axis, shown.history, shown.state.names))
+                    graph.show(graph.over(axis, shown.history, shown.state.names))
                 board.show_histogram(shown)
-
-    @staticmethod
-    def graphs_axis(axis: TimeAxis, frame: Frame) -> TimeAxis:
-        """The time axis of the graphs: that of the lanes or, if the graphs would be empty on it, the last run's."""
-        span = frame.state.last_span
-        if axis.live and span is not None and span[1] <= axis.start < axis.end and span[0] < span[1]:
-            return run_axis(*span, axis.now)
-        return axis
 
     @staticmethod
     def loop_time() -> float:

@@ -1,16 +1,16 @@
-"""Fits lanes and graphs to the last run, until something new runs."""
+"""Fits lanes and graphs to the current run, and afterwards to the last one."""
 
 from __future__ import annotations
 
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.events import Event, FactObserved, FaultCaused, Phase, PhaseChanged, ScenarioStarted
-from confman_tui.tui.charts.axis import TimeWindow
+from confman_tui.tui.charts.axis import CurrentRun, TimeWindow
 from confman_tui.tui.state import UiState
 
 
 class RunFit:
-    """Fits a time window to each finished run."""
+    """Fits a time window to each run."""
 
     def __init__(self, window: TimeWindow) -> None:
         self._window = window
@@ -19,7 +19,12 @@ class RunFit:
 
     def take(self, event: Event, state: UiState) -> None:
         """Adjust the window after an event was applied to ``state``. If something happens to the cluster after a run,
-        the lanes show it live (for the graphs see `BaseApp.graphs_axis`)."""
+        it is shown live."""
+        if isinstance(event, ScenarioStarted):
+            planned_s = event.duration_s and event.warmup_s + event.duration_s
+            self._window.current_run = CurrentRun(event.name, event.at, planned_s)
+        elif isinstance(event, PhaseChanged) and event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.SEEDING):
+            self._window.current_run = None
         match event:
             case ScenarioStarted() | FaultCaused() | FactObserved(fact=Fact(kind=FactKind.LEADER_LOST)):
                 if self._window.fitted:

@@ -35,6 +35,10 @@ class ViewActions(BaseApp):
         """Show another graph."""
         self.dashboard.switch_graph()
 
+    def action_percentiles(self) -> None:
+        """Add p95 and the maximum to the latency graph, or take them away."""
+        self.dashboard.toggle_percentiles()
+
     def action_zoom_in(self) -> None:
         """Show less time."""
         self._zoomed(self.window.zoom_in(), "15 s is the shortest time shown.")
@@ -71,7 +75,7 @@ class ViewActions(BaseApp):
 
     def action_present(self) -> None:
         """Show the present again."""
-        if not self.window.live:
+        if not self.window.live or self.window.zoomed:
             self.window.go_live()
             self.draw(Panes.ALL)
 

@@ -19,6 +19,12 @@ it moves in a few large steps, and only its right edge grows in between."""
 
 MARGIN = 0.02
 """Share of a run's length that is shown before and after it."""
+WHOLE_UP_TO_S = 60.0
+"""A run up to this long has its whole axis from the start; that of a longer or open-ended one grows with it."""
+GROWTH = 1.25
+"""By this factor at a time, so that the run always fills four fifths."""
+OVERTIME_S = 5.0
+"""The axis stays as it is for this long after a run's planned end, while its writes are verified."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,6 +37,8 @@ class TimeAxis:
     """The moment up to which there can be data: later than ``end`` when scrolled back."""
     live: bool = True
     """Whether the right edge follows the clock: ticks are then relative to now, else times of day."""
+    origin: float | None = None
+    """The start of the run to which it is fitted: ticks then count from there."""
 
     @property
     def span(self) -> float:
@@ -40,17 +48,39 @@ class TimeAxis:
     @property
     def view(self) -> tuple[float, float | None]:
         """Identifies what the user chose to see: changes when they zoom or scroll, but not as time passes."""
-        return self.span, None if self.live else self.end
+        return self.span, self.origin if self.live else self.end
 
     def column(self, at: float, width: int) -> int:
         """The column of a moment in a picture of this width; may lie outside it."""
         return math.floor((at - self.start) * width / self.span)
 
 
-def run_axis(start: float, end: float, now: float) -> TimeAxis:
-    """The axis that shows a finished run as a whole."""
+def run_axis(start: float, end: float, now: float, *, live: bool = False) -> TimeAxis:
+    """The axis that shows a run as a whole."""
     margin = (end - start) * MARGIN
-    return TimeAxis(start - margin, end + margin, now, live=False)
+    return TimeAxis(start - margin, end + margin, now, live, start)
+
+
+@dataclass(frozen=True, slots=True)
+class CurrentRun:
+    """The run in progress."""
+
+    name: str
+    start: float
+    planned_s: float | None
+    """Including the warm-up; None if it is open-ended."""
+
+    def axis(self, now: float) -> TimeAxis:
+        """All of the run so far, or its last ten minutes."""
+        elapsed, planned = now - self.start, self.planned_s
+        if elapsed > SPANS[-1]:
+            step = _STEPS[SPANS[-1]]
+            end = self.start + (elapsed // step + 1) * step
+            return TimeAxis(end - SPANS[-1], end, now, origin=self.start)
+        length = SPANS[0] * GROWTH ** math.ceil(math.log(max(elapsed / SPANS[0], 1.0), GROWTH))
+        if planned and elapsed <= planned + OVERTIME_S:
+            length = planned if planned <= WHOLE_UP_TO_S else min(length, planned)
+        return run_axis(self.start, self.start + length, now, live=True)
 
 
 class TimeWindow:
@@ -67,6 +97,19 @@ class TimeWindow:
         """(name, start, end) of the run that is shown whole."""
         self._fit_is_over = False
         """Whether it is shown only because the view is held."""
+        self.current_run: CurrentRun | None = None
+        """The axis is fitted to it, unless the user has zoomed or scrolled."""
+        self._held_run: CurrentRun | None = None
+        self._followed_s = span
+        """The length of its axis when that was last drawn: where zooming starts."""
+        self.zoomed = False
+        """Whether the user has chosen a length instead."""
+
+    @property
+    def _followed(self) -> CurrentRun | None:
+        if self.zoomed or self._end is not None or self._fitted is not None:
+            return None
+        return self._held_run if self.held else self.current_run
 
     @property
     def span(self) -> float:
@@ -86,8 +129,10 @@ class TimeWindow:
     @property
     def title(self) -> str:
         """What is shown, in words."""
+        if (run := self._followed) is not None:
+            return f"{run.name}, started {clock_words(run.start)}{' (held)' if self.held else ''}"
         if self.live:
-            return f"last {span_words(self._span)}"
+            return f"last {span_words(self._span)}{' (esc fits the run)' if self.current_run else ''}"
         if self._fitted is not None:
             name, start, stop = self._fitted
             return f"{name}, {clock_words(start)} to {clock_words(stop)}{' (held)' if self.held else ''}"
@@ -102,6 +147,10 @@ class TimeWindow:
             now = min(now, self._held_at)
         if self._fitted is not None:
             return run_axis(self._fitted[1], self._fitted[2], now)
+        if (run := self._followed) is not None:
+            axis = run.axis(now)
+            self._followed_s = axis.span / (1 + 2 * MARGIN)
+            return axis
         step = _STEPS[self._span]
         right = math.floor(now / step) * step + step
         if self._end is None:
@@ -117,17 +166,15 @@ class TimeWindow:
         return self._zoom(+1)
 
     def _zoom(self, direction: int) -> bool:
+        shown = self._span if self._followed is None else self._followed_s
         if self._fitted is not None:
-            _, start, stop = self._fitted
-            wanted = [span for span in SPANS if (span > stop - start) == (direction > 0)]
-            if not wanted:
-                return False
-            self._unfit(wanted[0] if direction > 0 else wanted[-1])
-            return True
-        index = SPANS.index(self._span) + direction
-        if not 0 <= index < len(SPANS):
+            shown = self._fitted[2] - self._fitted[1]
+        wanted = [span for span in SPANS[::direction] if (span / shown) ** direction > 1 + MARGIN]
+        if not wanted:
             return False
-        self._span = SPANS[index]
+        if self._fitted is not None:
+            self._unfit(wanted[0])
+        self._span, self.zoomed = wanted[0], self.current_run is not None
         return True
 
     def _unfit(self, span: float) -> None:
@@ -148,7 +195,7 @@ class TimeWindow:
             self._unfit(next((span for span in SPANS if span >= stop - start), SPANS[-1]))
         limit = now if self._held_at is None else min(now, self._held_at)
         step = _STEPS[self._span]
-        end = (self.axis(now).end if self._end is None else self._end) + fraction * self._span
+        end = (limit if self._followed is not None else self.axis(now).end) + fraction * self._span
         end = math.floor(end / step + 0.5) * step
         if earliest is not None:
             end = max(end, math.floor((earliest + self._span) / step) * step)
@@ -165,12 +212,12 @@ class TimeWindow:
         return True
 
     def go_live(self) -> None:
-        """Follow the clock again. A held view stays held."""
+        """Follow the clock, or the current run, again. A held view stays held."""
         if self._held_at is None:
             self._fitted = None
         else:
             self._fit_is_over = True
-        self._end = None
+        self._end, self.zoomed = None, False
 
     @property
     def run(self) -> tuple[str, float, float] | None:
@@ -190,7 +237,7 @@ class TimeWindow:
     def hold(self, now: float) -> None:
         """Freeze the view at this moment."""
         if self._held_at is None:
-            self._held_at = now
+            self._held_at, self._held_run = now, self.current_run
 
     def release(self) -> None:
         """End the hold and follow the clock."""

@@ -155,6 +155,8 @@ def _layer(figure: Any, spec: GraphSpec, layer: Layer, style: int, columns: int)
             position += len(run[0])
         if kind == "area":
             signal.fillx()
+        else:
+            signal.density("full", "line")
     figure.draw(signal)
 
 

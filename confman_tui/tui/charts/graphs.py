@@ -25,6 +25,8 @@ from confman_tui.tui.history.samples import SecondsBucket
 
 MOST_POINTS = 120
 """Most points per series: more would cost time without showing more."""
+_FULL_TERM_LABELS = 2
+"""With more leader changes in view, their labels are abbreviated."""
 _BUCKETS = (1.0, 2.0, 3.0, 5.0, 10.0, 30.0)
 
 
@@ -37,7 +39,11 @@ def bucket_seconds(span: float) -> float:
 
 
 def time_ticks(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
-    """(seconds from the axis' start, label): relative to now while live, else times of day."""
+    """(seconds from the axis' start, label): time into the run, else relative to now while live, else times of day."""
+    if axis.origin is not None:
+        step, offset = time_step(axis.span, columns), axis.origin - axis.start
+        steps = range(max(0, math.ceil(-offset / step)), math.floor((axis.span - offset) / step) + 1)
+        return [(offset + step * i, _elapsed(step * i)) for i in steps]
     if axis.live:
         step = time_step(axis.span, columns)
         count = math.floor(axis.span / step)
@@ -47,6 +53,11 @@ def time_ticks(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
     first = math.ceil(axis.start / step) * step
     moments = [first + step * i for i in range(math.floor((axis.end - first) / step) + 1)]
     return [(at - axis.start, clock_words(at)) for at in moments]
+
+
+def _elapsed(seconds: int) -> str:
+    minutes, rest = divmod(seconds, 60)
+    return (f"{minutes}m" if minutes else "") + (f"{rest}s" if rest or not minutes else "")
 
 
 def _ago(seconds: float, minutes: bool) -> str:
@@ -105,13 +116,15 @@ class TimePlot:
             (round(max(begin - axis.start, 0.0), 3), round(min(end, axis.end) - axis.start, 3))
             for begin, end in history.warmups(axis.start, axis.end, axis.now)
         ]
+        changes = history.account.roles.changes(axis.start, axis.end)
+        term = "term " if len(changes) <= _FULL_TERM_LABELS else "T"
         spec.marks += [
             Mark(
                 round(change.at - axis.start, 3),
-                "" if change.term is None else f"T{change.term}",
+                "" if change.term is None else f"{term}{change.term}",
                 term_role(change.term),
             )
-            for change in history.account.roles.changes(axis.start, axis.end)
+            for change in changes
         ]
         mark_outages(spec, axis, history, columns)
         keep_apart(spec.marks, columns, axis.span)
@@ -193,7 +206,11 @@ class ThroughputPlot(TimePlot):
 class LatencyPlot(TimePlot):
     """Latency of successful requests in milliseconds on a logarithmic axis; each point the worst of its seconds."""
 
+    all_lines = False
+    """Whether p95 and the maximum are drawn besides p50 and p99."""
+
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         """The graph to draw; None when there was no successful request in this period."""
         lines = latency_lines(self._buckets(axis, history), axis.start)
+        lines = [line for line in lines if self.all_lines or line.name in ("p50", "p99")]
         return self._in_milliseconds(lines, axis, history, width, height)

@@ -16,7 +16,7 @@ LABELS_FROM = 46
 """Least width of a graph that names its series at the right edge."""
 LegendItem = tuple[str, str, str]
 """(glyph, word, role)."""
-_HEAVY = ("p99", "after", "good")
+_HEAVY = ("p50", "p99", "after", "good")
 """Roles whose lines stand out, also without colour."""
 
 

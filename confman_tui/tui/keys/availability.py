@@ -76,6 +76,8 @@ def why_not(action: str, now: Circumstances) -> str | None:
             return "No series has been run yet; u with several users or payloads, or n, makes one."
         case "graphs" if not now.other_graph:
             return "Both graphs are shown." if now.graphs_shown else "The screen is too small for graphs."
+        case "percentiles" if state.watched is not None or not now.graphs_shown:
+            return "There is no graph of request latency here."
         case "forward" if now.live:
             return f"This is the present; {shown_key('back', state.keys)} goes back in time."
         case "copy" if not now.log_shown:

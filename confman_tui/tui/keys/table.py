@@ -82,6 +82,7 @@ ACTIONS: tuple[Action, ...] = (
         "View",
         6,
     ),
+    Action("percentiles", "j", "percentiles", "Show or hide p95 and the maximum in the latency graph", "View", 15),
     Action("zoom_in", "plus", "zoom", "Show less time, down to 15 s", "View", 13),
     Action("zoom_out", "minus", "zoom", "Show more time, up to 10 min", "View", 13),
     Action("back", "left", "time", "Go back in time, or to the event that is chosen in the log", "View", 14, "earlier"),

@@ -121,7 +121,9 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         picture = self.keyframes.at(self.source.seek(at))
         self.state, self.history = picture.state, picture.history
         self.window.release()
+        zoomed = self.window.zoomed
         self.window.go_live()
+        self.window.current_run, self.window.zoomed = picture.window.current_run, zoomed
         if picture.window.run is not None:
             self.window.fit(*picture.window.run)
         self.run_fit.last = picture.fit.last

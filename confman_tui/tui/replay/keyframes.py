@@ -45,6 +45,7 @@ class Picture:
         state = self.state
         kept = Picture(replace(state.copy(), ended=dict(state.ended), exit_reasons=copy.deepcopy(state.exit_reasons)))
         kept.history = self.history.copy()
+        kept.window.current_run = self.window.current_run
         if (run := self.window.run) is not None:
             kept.window.fit(*run)
         kept.fit.last = self.fit.last

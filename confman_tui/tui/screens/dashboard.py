@@ -84,6 +84,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             empty, more = "no request yet", ""
         self.throughput = ThroughputGraph(renderer, empty_text=empty, long_text=more, id="throughput")
         self.latency = LatencyGraph(renderer, empty_text="no request yet", id="latency")
+        self.latency.more_key = shown_key("percentiles", state.keys)
         self.heartbeats = HeartbeatGraph(
             renderer, empty_text="no heartbeat round or WAL fsync reported", id="heartbeats"
         )
@@ -172,6 +173,13 @@ class Dashboard(ScreenUnderDialogs[None]):
     def switch_graph(self) -> None:
         """Show another graph, in the place of the only one or of the one to the right."""
         self._chosen = (self._chosen + 1) % len(self._choices)
+        self.place(force=True)
+
+    def toggle_percentiles(self) -> None:
+        """Show more or fewer lines in the latency graph, and bring that graph to the front."""
+        self.latency.plot.all_lines ^= True
+        self.latency.plot.forget()
+        self._chosen = next(place for place, graphs in enumerate(self._choices) if self.latency in graphs)
         self.place(force=True)
 
     def place(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:

@@ -39,9 +39,9 @@ class OverridesDialog(AskDialog[Settings]):
         users = ", ".join(map(str, present.user_steps)) or _number(present.users)
         payload = ", ".join(map(_size, present.payload_steps)) or _size(present.payload_bytes)
         with Box("the next runs", "tab · enter · esc"):
-            yield from self.field("users", users, "1, 10, 50: a series", "each scenario's own")
+            yield from self.field("users", users, "1, 10, 50: a series", "per scenario")
             yield from self.field("rate", _number(present.rate), "per second, all users", "closed loop")
-            yield from self.field("duration", _number(present.duration_s), "such as 30 or 2m", "each scenario's own")
+            yield from self.field("duration", _number(present.duration_s), "such as 30 or 2m", "per scenario")
             yield from self.field("payload", payload, "10, 1KB, 1MB: a series", "1KB")
             yield from self.field("warmup", _number(present.warmup_s), "seconds, left out", "0")
             yield from self.field("repeat", str(present.repeat), "runs of each scenario", "1")

@@ -165,6 +165,9 @@ class LatencyGraph(TimeGraph):
     TITLE = "latency · ms, log"
     PLOT = LatencyPlot
     MERGED = "worst"
+    plot: LatencyPlot
+    more_key = ""
+    """The key that shows the other lines, for the legend."""
 
     def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
         super().__init__(renderer, **options)
@@ -173,7 +176,10 @@ class LatencyGraph(TimeGraph):
 
     @property
     def legend(self) -> tuple[LegendItem, ...]:
-        return self._health.legend if self._idle else self.plot.legend
+        if self._idle:
+            return self._health.legend
+        offers = self.more_key and self.plot.legend and not self.plot.all_lines
+        return (*self.plot.legend, (self.more_key, "adds p95, max", "dim")) if offers else self.plot.legend
 
     @property
     def title(self) -> str:
@@ -185,7 +191,7 @@ class LatencyGraph(TimeGraph):
 
         def spec(width: int, height: int) -> GraphSpec | None:
             drawn = self.plot.spec(axis, history, width, height)
-            health = self._health.spec(axis, history, width, height) if drawn is None else None
+            health = self._health.spec(axis, history, width, height) if drawn is None and not axis.origin else None
             self._idle = health is not None
             return drawn if health is None else health
 
