@@ -25,6 +25,7 @@ from confman_tui.clients.tls import make_context
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.history.operation import OperationSink
+from confman_tui.load.calls import call_makers, mixed
 from confman_tui.load.entries import WriteMaker, reads_of
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import Schedule
@@ -36,6 +37,8 @@ from confman_tui.workloads.data.key_registry import read_registry
 
 _SIGN_EVERY_S = 0.05
 """Least time between two reports of trouble: a failing cluster can produce thousands of failures a second."""
+_ITEM_BYTES = 1024
+"""Bound of an item of a list, without its value."""
 _MOST_TEXTS = 40
 """How many different error texts are counted separately: a server that keeps inventing new ones must not fill the
 memory."""
@@ -70,9 +73,14 @@ class RunContext:
         self.writes = WriteMaker(plan, digests=observer is not None)
         self.reads = reads_of(plan)
         """What readers choose from."""
+        self.call_makers = call_makers(plan, self.reads, self.writes)
+        self.next_call = mixed(self.call_makers, plan.workload.mix)
         unknown = MAX_PAYLOAD if plan.keys and plan.write_share < 1 else 0
         self.most_bytes = entry_bytes(max(plan.payload_bytes, plan.seeded_bytes or unknown))
         """Of an answer's body."""
+        if plan.key_space is not None:
+            # base64 adds a third to each value
+            self.most_bytes += max(1, plan.key_space.listed) * (plan.payload_bytes * 3 // 2 + _ITEM_BYTES)
         self._report_trouble: Callable[[str], None] | None = getattr(observer, "trouble", None)
         self._reported = 0.0
         self._stopping = False

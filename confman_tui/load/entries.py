@@ -6,13 +6,15 @@ import random
 from collections.abc import Iterable
 from functools import partial
 
-from confman_tui.history.write_outcome import bytes_digest
+from confman_tui.history.operation import Kind
+from confman_tui.history.write_outcome import WriteOutcome, bytes_digest
 from confman_tui.load.payloads import maker_of
 from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import KnownValue, Read, Request, Writer
 from confman_tui.workloads.data.seeded_values import seeded_value
+from confman_tui.workloads.keyspace import weighted
 
 _MOST_BYTES = 32 * 1024 * 1024
 """Bytes of values kept for comparison. Beyond that, only the beginning and the length of each value are compared."""
@@ -47,23 +49,38 @@ def take_token(keys: Iterable[tuple[str, str]]) -> str:
             return token
 
 
-class Write:
-    """One write to be sent: a new key and its value."""
+class Mutation:
+    """A request that changes a key, with the fields of its `Operation` in the history."""
 
-    __slots__ = ("_proof", "_writer", "digest", "key", "namespace", "request", "started")
+    kind: Kind
+    outcome = WriteOutcome.ACKNOWLEDGED
+    """Its outcome unless it fails. Checking the response may change it."""
+    revision = 0
+    started = 0.0
+    """When it was first sent; set by the user."""
+
+    def __init__(self, namespace: str, key: str, request: Request, digest: int) -> None:
+        self.namespace = namespace
+        self.key = key
+        self.request = request
+        self.digest = digest
+        """See `Operation.value`; 0 where no history is recorded."""
+
+    def is_in(self, body: bytes | None) -> bool:
+        """Whether the body of a 200 confirms it."""
+        raise NotImplementedError
+
+
+class Write(Mutation):
+    """A put: a new key and its value."""
+
+    kind = Kind.PUT
 
     def __init__(self, namespace: str, unique: str, writer: Writer, value: bytes, digest: int) -> None:
         """``value`` is encoded for the system."""
-        self.namespace = namespace
-        self.key = f"key-{unique}"
         path, body, self._proof = writer(unique, value)
-        self.request = Request(writer.method, path, body, writer.headers)
         self._writer = writer
-        self.digest = digest
-        """`confman_tui.history.write_outcome.value_digest` of the value; 0 where the writes are not recorded in a
-        ledger."""
-        self.started = 0.0
-        """When it was first sent; set by the user."""
+        super().__init__(namespace, f"key-{unique}", Request(writer.method, path, body, writer.headers), digest)
 
     def is_in(self, body: bytes | None) -> bool:
         """Whether the body of a 200 confirms it."""
@@ -79,10 +96,14 @@ class WriteMaker:
         self._writers = tuple((name, system.writer(name, "key-")) for name in plan.namespaces)
         self._token = take_token(plan.keys)
         self._sequence = 0
-        self._make = maker_of(plan.payload_kind, plan.payload_bytes)
+        sizes = plan.workload.sizes(plan.payload_bytes)
+        makers = [maker_of(plan.payload_kind, size) for size in sizes]
+        draw = weighted(makers, sizes.values())
+        self.payload = makers[0] if len(makers) == 1 else lambda digits: draw()(digits)
+        """Makes a value of one of the workload's sizes; see `confman_tui.load.payloads.Make`."""
         self._encoded = system.encoded
         self._digests = digests
-        self._same = self._value(b"") if plan.payload_kind is PayloadKind.SAME else None
+        self._same = self._value(b"") if plan.payload_kind is PayloadKind.SAME and len(sizes) == 1 else None
 
     def take_token(self, token: str) -> None:
         """Begin the keys with these five hex digits; the caller makes sure that they are unique."""
@@ -96,7 +117,12 @@ class WriteMaker:
         namespace, writer = self._writers[number % len(self._writers)]
         return Write(namespace, unique, writer, *(self._same or self._value(unique.encode())))
 
+    def next_value(self) -> tuple[bytes, int]:
+        """A value that no other write has, encoded, and its digest."""
+        self._sequence += 1
+        return self._value(f"{self._token}{self._sequence:07x}".encode())
+
     def _value(self, digits: bytes) -> tuple[bytes, int]:
         """A new value, encoded, and its digest."""
-        value = self._make(digits)
+        value = self.payload(digits)
         return self._encoded(value), bytes_digest(value) if self._digests else 0

@@ -4,30 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from time import perf_counter, time
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 import gevent
 
 from confman_tui.clients.policy import Call, Login, Refusal, Step
 from confman_tui.load import causes
+from confman_tui.load.calls import Asked
 from confman_tui.load.causes import RequestFailure
 from confman_tui.load.connection import ClientOptions
 from confman_tui.load.context import RunContext
 from confman_tui.load.http_client import Answer, Client
 from confman_tui.load.response import Response
 from confman_tui.load.run_model import Cause
-from confman_tui.systems.interface import Request
-
-
-class Asked(Protocol):
-    """An operation as the system encodes it."""
-
-    @property
-    def request(self) -> Request:
-        """As it is sent."""
-
-    def is_in(self, body: bytes | None) -> bool:
-        """Whether the body of a 200 is what was asked for."""
 
 
 class Redirect(NamedTuple):
@@ -109,6 +98,8 @@ class Exchange:
                     return causes.of_redirect(status, location)
                 case Step.FINISH:
                     outcome = credentials.system.outcome(status, body)
+                    if (expects := getattr(asked, "expects", None)) and expects(outcome, body):
+                        return None
                     return causes.of_outcome(status, outcome, shared.short_name(self.node))
 
     def _log_in(self, sent: Mapping[str, str], deadline: float) -> Refusal | None:

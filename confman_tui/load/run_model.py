@@ -17,6 +17,7 @@ from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads, Target
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
 from confman_tui.systems.interface import Access
+from confman_tui.workloads.keyspace import KeySpace
 
 
 class Cause(StrEnum):
@@ -82,6 +83,7 @@ class RunPlan:
     target: Target
     workload: Workload
     payload_bytes: int
+    """Size of the largest written value."""
     namespaces: tuple[str, ...]
     """Namespaces that writes go to."""
     keys: tuple[tuple[str, str], ...]
@@ -114,6 +116,8 @@ class RunPlan:
     write to."""
     full_history: bool = False
     """Whether Locust's ``_stats_history.csv`` has rows for each kind of request (`CsvFiles`)."""
+    key_space: KeySpace | None = None
+    """The workload's own keys, once they are seeded."""
 
     @property
     def write_share(self) -> float:
@@ -137,8 +141,8 @@ class RunPlan:
 
     @property
     def value_bytes(self) -> int:
-        """Size of the values that are written or, if none are, of those that are read; 0: not known."""
-        return self.payload_bytes if self.write_share > 0 else self.seeded_bytes
+        """Mean size of the values that are written or, if none are, of those that are read; 0: not known."""
+        return self.seeded_bytes if self.workload.read_only else self.workload.mean_bytes(self.payload_bytes)
 
 
 @dataclass(frozen=True, slots=True)

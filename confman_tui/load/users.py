@@ -31,23 +31,23 @@ from locust.exception import StopUser
 
 from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, UsageError
-from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.history.operation import Operation
 from confman_tui.load import context, locust_hacks
+from confman_tui.load.calls import Asked, mixed
 from confman_tui.load.causes import RequestFailure, of_error
 from confman_tui.load.connection import CONNECTION_TIMEOUT_S
 from confman_tui.load.context import RunContext
-from confman_tui.load.entries import Write
+from confman_tui.load.entries import Mutation
 from confman_tui.load.exchange import Exchange, Redirect
-from confman_tui.load.run_model import CAUSE_WORDS, Cause
+from confman_tui.load.run_model import CAUSE_WORDS, LOCUST_ROWS, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Route
 from confman_tui.load.user_options import apply_plan, client_options
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
-from confman_tui.systems.interface import Read
+from confman_tui.settings.workload import OperationKind, Workload
 
-READ_NAME = "/config/[key] GET"
-WRITE_NAME = "/config/[key] PUT"
+READ_NAME = LOCUST_ROWS[OperationKind.GET][1]
+WRITE_NAME = LOCUST_ROWS[OperationKind.PUT][1]
 NETWORK_TIMEOUT_S = REQUEST_TIMEOUT_S
 MAX_REDIRECTS = 2
 """For subclasses that let Locust's own client follow redirects."""
@@ -65,7 +65,7 @@ _OF_SERVERS = frozenset((Cause.OTHER, Cause.ERROR_STATUS, Cause.REDIRECTED_AWAY)
 
 
 class ConfmanUser(FastHttpUser):
-    """Reads keys and writes new ones, in the class's or the run's proportion."""
+    """Sends the run's workload or, under the stock command, gets and puts in the class's proportion."""
 
     abstract = True
     host = "http://127.0.0.1:6100"
@@ -91,7 +91,7 @@ class ConfmanUser(FastHttpUser):
         # For subclasses: the current request, or the latest one.
         self.node = ""
         """Base URL that it was sent to first."""
-        self.write: Write | None = None
+        self.write: Mutation | None = None
         """While a write is in flight."""
         self.begun = 0.0
         """On the clock `time.perf_counter`."""
@@ -101,7 +101,9 @@ class ConfmanUser(FastHttpUser):
         self._waiter: Any = None
         """Open loop: this user's place in the queue while it waits."""
         plan = shared.plan
-        self._share = self.write_share if shared.stock else plan.write_share
+        self._next_call = shared.next_call
+        if shared.stock:
+            self._next_call = mixed(shared.call_makers, Workload.put_get(min(1.0, max(0.0, self.write_share))).mix)
         self._wait = self.pause_between_s if shared.stock else plan.wait_s
 
     @property
@@ -146,20 +148,20 @@ class ConfmanUser(FastHttpUser):
             raise StopUser
         schedule = shared.schedule
         due = self._wait_until_due(schedule) if schedule is not None else None
-        writes = random.random() < self._share
-        route = shared.write_route if writes else shared.read_route
+        kind, asked = self._next_call()
+        route = shared.write_route if isinstance(asked, Mutation) else shared.read_route
         node = self._choose_node(route)
         if node is None:
             return
-        asked: Write | Read = shared.writes.next() if writes else shared.reads[int(random.random() * len(shared.reads))]
         started = now()
         shared.in_flight[self.number] = started
         late_s = schedule.began(due, started) if schedule is not None and due is not None else None
-        if isinstance(asked, Write):
+        if isinstance(asked, Mutation):
             self.write, asked.started = asked, started
             if shared.observer is not None:
                 shared.observer.started(started)
         event = {"start_time": time.time(), "node": node, "late_us": None if late_s is None else int(late_s * 1e6)}
+        event["request_type"], event["name"] = LOCUST_ROWS[kind]
         self.node, self.due, self.late_s = node, due or 0.0, late_s or 0.0
         self.begun = begun = time.perf_counter()
         try:
@@ -176,7 +178,7 @@ class ConfmanUser(FastHttpUser):
 
     def _end(
         self,
-        asked: Write | Read,
+        asked: Asked,
         due: float | None,
         failure: RequestFailure | None,
         event: dict[str, Any],
@@ -192,12 +194,11 @@ class ConfmanUser(FastHttpUser):
                 failure.text = f"{CAUSE_WORDS[failure.cause]}: further texts"
             if failure.cause in _TROUBLE:
                 shared.report_trouble(ended, f"a request failed: {failure}")
-        writes = isinstance(asked, Write)
-        if isinstance(asked, Write) and shared.observer is not None:
-            outcome = WriteOutcome.ACKNOWLEDGED if failure is None else failure.write_outcome
+        if isinstance(asked, Mutation) and shared.observer is not None:
+            outcome = asked.outcome if failure is None else failure.write_outcome
             shared.observer.ended(
                 Operation(
-                    Kind.PUT,
+                    asked.kind,
                     asked.namespace,
                     asked.key,
                     asked.digest,
@@ -207,11 +208,10 @@ class ConfmanUser(FastHttpUser):
                     outcome,
                     due,
                     self.number,
+                    asked.revision,
                 )
             )
         self.client.request_event.fire(
-            request_type="PUT" if writes else "GET",
-            name=WRITE_NAME if writes else READ_NAME,
             response_time=took_s * 1000,
             response_length=exchange.body_bytes,
             response=exchange.response,

@@ -9,7 +9,7 @@ import re
 from dataclasses import dataclass
 from enum import StrEnum
 
-from confman_tui.settings.workload import Workload
+from confman_tui.settings.workload import Distribution, OperationKind, Workload
 
 
 class Target(StrEnum):
@@ -81,14 +81,37 @@ CATALOGUE: tuple[Scenario, ...] = (
 )
 
 
+WORKLOAD_KEY = "0"
+"""The key that starts the workload file or preset in the TUI."""
+
+
+def custom(workload: Workload, users: int = 10, duration_s: float = 30.0, rate: float | None = None) -> Scenario:
+    """The scenario of a workload file or a preset."""
+    target = Target.LEADER if workload.write_share == 1 else Target.ANY
+    return Scenario(WORKLOAD_KEY, workload.name, users, duration_s, target, workload, in_suite=False, rate=rate)
+
+
+def _ycsb(name: str, reads: float, updates: float) -> Scenario:
+    """A core workload of the Yahoo! Cloud Serving Benchmark. Its record of ten 100-byte fields is one value here."""
+    mix = {OperationKind.GET: reads, OperationKind.OVERWRITE: updates}
+    return custom(Workload(mix, keys=1000, distribution=Distribution.ZIPFIAN, value_sizes=((1000, 1),), name=name))
+
+
+PRESETS: tuple[Scenario, ...] = (
+    _ycsb("ycsb-a", 50, 50),
+    _ycsb("ycsb-b", 95, 5),
+)
+"""The workloads that ``--workload`` takes by name."""
+
+
 def names() -> tuple[str, ...]:
     """The names of all scenarios, in the catalogue's order."""
     return tuple(scenario.name for scenario in CATALOGUE)
 
 
 def by_name(name: str) -> Scenario:
-    """The scenario of that name; KeyError when there is none."""
-    for scenario in CATALOGUE:
+    """The built-in scenario or preset of that name; KeyError when there is none."""
+    for scenario in (*CATALOGUE, *PRESETS):
         if scenario.name == name:
             return scenario
     raise KeyError(name)

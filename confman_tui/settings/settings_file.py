@@ -41,15 +41,7 @@ def read(path: Path) -> FileSettings:
         UsageError: the file can't be read, is not TOML, or has a key or a type that is not allowed. The sentence
             names the file, the key and what is allowed.
     """
-    try:
-        text = read_text(path)
-    except (FileNotFoundError, NotADirectoryError):
-        return FileSettings()
-    except OSError as error:
-        raise UsageError(f"{path}: can't be read: {error.strerror or error}") from error
-    except ValueError as error:
-        raise UsageError(f"{path}: {error}") from error
-    table = _by_name(str(path), _document(path, text))
+    table = _by_name(str(path), read_toml(path, "settings file", 'users = 10 or tier = "large"') or {})
     keys, contexts = _keys(path, table.pop(KEYS_TABLE, {})), _contexts(path, table.pop(CONTEXTS_TABLE, {}))
     return FileSettings(_texts(str(path), table), keys, contexts)
 
@@ -88,7 +80,20 @@ def _contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
     return contexts
 
 
-def _document(path: Path, text: str) -> dict[str, object]:
+def read_toml(path: Path, what: str, example: str) -> dict[str, object] | None:
+    """A TOML file as editors save it; None if it does not exist. Raises UsageError, which calls the file ``what`` and
+    shows ``example`` as a valid line."""
+    try:
+        return _document(path, read_text(path, what), what, example)
+    except (FileNotFoundError, NotADirectoryError):
+        return None
+    except OSError as error:
+        raise UsageError(f"{path}: can't be read: {error.strerror or error}") from error
+    except ValueError as error:
+        raise UsageError(f"{path}: {error}") from error
+
+
+def _document(path: Path, text: str, what: str, example: str) -> dict[str, object]:
     import tomllib  # imported here, since most users have no such file and the program starts faster without it
 
     try:
@@ -99,13 +104,13 @@ def _document(path: Path, text: str) -> dict[str, object]:
                 # word processors write quotes and blanks that TOML doesn't know
                 return tomllib.loads("\n".join(map(values.plain, text.split("\n"))))
             except tomllib.TOMLDecodeError:
-                why = f'is not TOML: {error}; a line looks like users = 10 or tier = "large"'
+                why = f"is not TOML: {error}; a line looks like {example}"
                 raise UsageError(f"{path}: {why}") from None
     except RecursionError:
-        raise UsageError(f"{path}: is nested too deeply: a settings file holds keys, lists and tables") from None
+        raise UsageError(f"{path}: is nested too deeply: a {what} holds keys, lists and tables") from None
 
 
-def read_text(path: Path) -> str:
+def read_text(path: Path, what: str = "settings file") -> str:
     """The text of a file. Never blocks, as opening a pipe would."""
     descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
     try:
@@ -113,7 +118,7 @@ def read_text(path: Path) -> str:
         if not stat.S_ISREG(found.st_mode):
             raise UsageError(f"{path}: is not a regular file")
         if found.st_size > _LARGEST:
-            raise UsageError(f"{path}: is larger than 1 MB, the limit for a settings file")
+            raise UsageError(f"{path}: is larger than 1 MB, the limit for a {what}")
         return decoded(os.read(descriptor, _LARGEST))
     finally:
         os.close(descriptor)

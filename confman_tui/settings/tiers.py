@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import Final
+from typing import Final, NamedTuple
 
 BEGINNING: Final = "bench-"
 """Of all namespaces of this program."""
@@ -80,3 +80,18 @@ def owner_namespace(tier: str) -> str:
 def namespaces_of(tier: Tier) -> tuple[str, ...]:
     """The namespaces of a tier's data."""
     return tuple(f"bench-{tier.name}-{number:03d}" for number in range(tier.namespaces))
+
+
+class WorkloadNamespaces(NamedTuple):
+    """Where a workload's own keys are, apart from the tier's seeded data."""
+
+    items: str
+    listed: str
+    """The keys that ``list`` reads: Confman can only list a whole namespace."""
+    counters: str
+    """The keys of ``cas``, which no other operation may change."""
+
+
+def workload_namespaces(tier: str) -> WorkloadNamespaces:
+    """They are numbered like the tier's other namespaces, so `is_ours` and `is_of_tier` cover them."""
+    return WorkloadNamespaces(*(f"bench-{tier}-{number}" for number in (910, 911, 912)))

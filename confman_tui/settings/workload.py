@@ -6,6 +6,18 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+from confman_tui.settings.values import KB, MB
+
+MAX_KEYS = 100_000
+MAX_LIST_SIZE = 500
+MAX_WATCHERS = 1000
+MAX_LEASES = 10_000
+MAX_SEEDED_BYTES = 512 * MB
+MAX_LISTED_VALUE = 32 * KB
+"""A list is one response, and Confman leaves values of 64 KB out of it."""
+MIN_UNIQUE_VALUE = 16
+"""Bytes that make a value different from all others."""
+
 
 class OperationKind(StrEnum):
     """What a request does. Statistics are keyed by it, and its value names it in files and thresholds."""
@@ -26,6 +38,7 @@ class OperationKind(StrEnum):
 
 READ_KINDS = frozenset((OperationKind.GET, OperationKind.LIST))
 WRITE_KINDS = frozenset(OperationKind) - READ_KINDS
+_NEED_SEEDING = (OperationKind.GET, OperationKind.OVERWRITE, OperationKind.DELETE, OperationKind.LIST)
 
 
 class Distribution(StrEnum):
@@ -59,6 +72,10 @@ class Workload:
     """A value of ``--routing``, used unless that option is given. None: the option's default."""
     prefers_grpc: bool = True
     """Whether ``--protocol auto`` uses gRPC where the system has it."""
+    list_size: int = 100
+    """How many of the keys a list reads."""
+    name: str = ""
+    """Of a workload file or a preset; empty for a built-in scenario."""
 
     @classmethod
     def put_get(cls, write_share: float, think_s: tuple[float, float] = (0.0, 0.0)) -> Workload:
@@ -74,3 +91,45 @@ class Workload:
     def write_share(self) -> float:
         """The share of requests that change data, 0 to 1."""
         return self.share(*WRITE_KINDS)
+
+    @property
+    def seeded_keys(self) -> int:
+        """How many keys are written before the run."""
+        return self.keys if self.share(*_NEED_SEEDING) else 0
+
+    @property
+    def read_only(self) -> bool:
+        """Whether running it changes nothing on the cluster."""
+        return not (self.write_share or self.keys or self.watchers or self.leases)
+
+    def sizes(self, payload_bytes: int) -> dict[int, float]:
+        """The weight of each value size, given ``--payload``."""
+        return dict(self.value_sizes) or {payload_bytes: 1.0}
+
+    def mean_bytes(self, payload_bytes: int) -> int:
+        """The mean value size, given ``--payload``."""
+        sizes = self.sizes(payload_bytes)
+        return round(sum(size * weight for size, weight in sizes.items()) / sum(sizes.values()))
+
+    @property
+    def mix_text(self) -> str:
+        """``95 % get, 5 % overwrite``."""
+        return ", ".join(f"{self.share(kind) * 100:.3g} % {kind}" for kind in self.mix)
+
+    @property
+    def description(self) -> str:
+        """Everything that affects the results of a file or a preset, in one line; empty for a built-in scenario."""
+        if not self.name:
+            return ""
+        total = sum(weight for _size, weight in self.value_sizes)
+        sizes = ", ".join(f"{weight / total * 100:.3g} % {size:,} B" for size, weight in self.value_sizes)
+        parts = (
+            self.mix_text,
+            f"{self.keys:,} keys, {self.distribution}",
+            sizes and f"values {sizes.removeprefix('100 % ')}",
+            OperationKind.LIST in self.mix and f"lists of {min(self.list_size, self.keys)}",
+            any(self.think_s) and f"think time {self.think_s[0] * 1000:g} to {self.think_s[1] * 1000:g} ms",
+            self.watchers and f"{self.watchers:,} watchers",
+            self.leases and f"{self.leases:,} leases" + (f" of {self.lease_ttl_s:g} s" if self.lease_ttl_s else ""),
+        )
+        return "; ".join(str(part) for part in parts if part)

@@ -16,3 +16,8 @@ ETCD: Final[System] = Etcd()
 SYSTEMS: Final[Mapping[str, System]] = {system.facts.name: system for system in (CONFMAN, ETCD, Consul())}
 """By the names that ``--system`` takes; Confman is the default."""
 CONFMANS_ACCESS: Final = Access()
+
+
+def supports(system: System, operation: str) -> bool:
+    """Whether a workload may send this operation to a system."""
+    return operation in ("get", "put", "overwrite", "delete", "list")

@@ -182,6 +182,10 @@ class Confman:
         """See `System`. Entries that were written into a namespace that does not exist stay when it is deleted."""
         return Request("DELETE", namespace_path(namespace) if key is None else entry_path(namespace, key))
 
+    def is_deleted(self, body: bytes) -> bool:
+        """False: Confman confirms a `delete` with 204, so a 200 comes from something else."""
+        return False
+
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
         """See `System`. Values of 64 KB and more are not listed."""
         return _List(

@@ -214,6 +214,10 @@ class Consul:
         """See `System`."""
         return Request("DELETE", _path(f"{namespace}/") + "?recurse" if key is None else _path(f"{namespace}/{key}"))
 
+    def is_deleted(self, body: bytes) -> bool:
+        """Whether the body of a 200 confirms a `delete`."""
+        return body.strip() == _TRUE
+
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
         """See `System`."""
         before = f"{namespace}/"

@@ -224,6 +224,10 @@ class Etcd:
         which = _range(f"{namespace}/") if key is None else {"key": _key(f"{namespace}/{key}")}
         return _request("/v3/kv/deleterange", which)
 
+    def is_deleted(self, body: bytes) -> bool:
+        """Whether the body of a 200 confirms a `delete`."""
+        return isinstance(_parsed(body).get("header"), dict)
+
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
         """See `System`."""
         return _Entries(namespace, values)

@@ -251,7 +251,7 @@ class DistributedRun:
             part = replace(plan, rate=self._part(plan.rate, users)) if plan.rate is not None else plan
             share = WorkerShare(index, len(workers), first_user, take_token(plan.keys), worker.name)
             observed = self._observer is not None
-            self._reports[worker.id] = ReportsOfWorker(share, plan.namespaces)
+            self._reports[worker.id] = ReportsOfWorker(share, plan)
             local = worker.local is not None
             master.send(worker, PrepareRun.of(master.runs, part, share, self._board.current, observed, local=local))
             first_user += users

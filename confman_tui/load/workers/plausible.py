@@ -14,14 +14,15 @@ from math import inf
 
 from locust.stats import bucket_response_time
 
-from confman_tui.history.operation import Kind
+from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.second import LONGEST_TEXT, MOST_REQUESTS, SecondCounts
 from confman_tui.load.workers.envelope import Stats
 from confman_tui.load.workers.messages import SecondCounted, WritesReported, plain
 from confman_tui.load.workers.plan import WorkerShare
+from confman_tui.settings.tiers import is_ours
 from confman_tui.settings.values import MAX_ENTRIES, MAX_PAYLOAD, MAX_RATE, MAX_USERS
-from confman_tui.settings.workload import OperationKind
+from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, WRITE_KINDS, OperationKind
 
 CLOCKS_S = 5.0
 """Greatest error of a worker's clock after its correction, in seconds."""
@@ -43,9 +44,11 @@ class Implausible(Exception):
 class ReportsOfWorker:
     """Checks the reports of one worker about one run."""
 
-    def __init__(self, share: WorkerShare, namespaces: Collection[str]) -> None:
+    def __init__(self, share: WorkerShare, plan: RunPlan) -> None:
         self._share = share
-        self._namespaces = frozenset(namespaces)
+        self._namespaces = frozenset(plan.namespaces)
+        self._key_space = plan.key_space
+        self._kinds = {Kind[kind.name] for kind in plan.workload.mix if kind in WRITE_KINDS}
         self._key = re.compile(rf"key-{re.escape(share.token)}[0-9a-f]{{7}}").fullmatch
         self._number = 0
         self._writes = 0
@@ -97,10 +100,16 @@ class ReportsOfWorker:
                 least <= one.start <= one.end <= most and (one.due is None or least <= one.due <= one.start + CLOCKS_S)
             ):
                 raise Implausible("a write of another time")
-            if one.kind is not Kind.PUT or one.namespace not in self._namespaces or self._key(one.key) is None:
+            if not self._may_write(one):
                 raise Implausible("a write that was not its own")
             if one.node not in known:
                 raise Implausible("a write to a node that is not the run's")
+
+    def _may_write(self, write: Operation) -> bool:
+        if write.kind is Kind.PUT:
+            return write.namespace in self._namespaces and self._key(write.key) is not None
+        keys = self._key_space
+        return write.kind in self._kinds and keys is not None and keys.contains(write.namespace, write.key)
 
     def stats(self, report: Stats, lasted_s: float) -> None:
         """Check a report of Locust's own statistics, ``lasted_s`` seconds after the run began. Locust keeps a count for
@@ -142,6 +151,7 @@ def check_plan(plan: RunPlan, share: WorkerShare) -> None:
     """
     least_wait, most_wait = plan.wait_s
     length = 0.0 if plan.duration_s is None else plan.duration_s
+    keys = plan.key_space
     right = (
         1 <= plan.users <= MAX_USERS
         and 0 <= length <= _LONGEST_RUN_S
@@ -149,6 +159,10 @@ def check_plan(plan: RunPlan, share: WorkerShare) -> None:
         and bool(plan.workload.mix)
         and all(0 < weight < inf for weight in plan.workload.mix.values())
         and 0 <= least_wait <= most_wait <= _LONGEST_RUN_S
+        and all(1 <= size <= plan.payload_bytes and 0 < weight < inf for size, weight in plan.workload.value_sizes)
+        and (keys is not None or plan.workload.mix.keys() <= {OperationKind.GET, OperationKind.PUT})
+        and (keys is None or (1 <= keys.count <= MAX_KEYS and 0 <= keys.listed <= MAX_LIST_SIZE))
+        and (keys is None or (all(map(is_ours, keys.namespaces)) and re.fullmatch("[0-9a-f]{6}", keys.token)))
         and 1 <= plan.payload_bytes <= MAX_PAYLOAD
         and (plan.rate is None or 0 <= plan.rate <= MAX_RATE)
         and 0 < plan.request_timeout_s <= _LONGEST_RUN_S

@@ -1,0 +1,58 @@
+"""Chooses a user's next request according to the workload's mix."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable, Mapping, Sequence
+from typing import Protocol
+
+from confman_tui.load.entries import WriteMaker
+from confman_tui.load.key_calls import KeyCalls
+from confman_tui.load.run_model import RunPlan
+from confman_tui.settings.workload import OperationKind
+from confman_tui.systems.interface import Read, Request
+from confman_tui.workloads.keyspace import weighted
+
+
+class Asked(Protocol):
+    """An operation as the system encodes it.
+
+    If a status other than 200 can be a success, such as 404 for a deleted key, it also has a method
+    ``expects(outcome, body) -> bool``.
+    """
+
+    @property
+    def request(self) -> Request:
+        """As it is sent."""
+
+    def is_in(self, body: bytes | None) -> bool:
+        """Whether the body of a 200 is what was asked for."""
+
+
+NextCall = Callable[[], tuple[OperationKind, Asked]]
+"""Makes a request, and names the operation that it is counted under."""
+
+
+def call_makers(plan: RunPlan, reads: Sequence[Read], writes: WriteMaker) -> dict[OperationKind, NextCall]:
+    """How each operation is made. ``reads`` are those of the tier's seeded keys."""
+    get, put = OperationKind.GET, OperationKind.PUT
+    makers: dict[OperationKind, NextCall] = {
+        get: lambda: (get, reads[int(random.random() * len(reads))]),
+        put: lambda: (put, writes.next()),
+    }
+    if plan.key_space is not None:
+        keys = KeyCalls(plan, plan.key_space, writes)
+        makers[get] = lambda: (get, keys.get())
+        makers[OperationKind.OVERWRITE] = lambda: (OperationKind.OVERWRITE, keys.overwrite())
+        makers[OperationKind.DELETE] = lambda: (OperationKind.DELETE, keys.delete())
+        makers[OperationKind.LIST] = lambda: (OperationKind.LIST, keys.list())
+    return makers
+
+
+def mixed(makers: Mapping[OperationKind, NextCall], mix: Mapping[OperationKind, float]) -> NextCall:
+    """Draws the operations at random, by their weights."""
+    chosen = [makers[kind] for kind in mix]
+    if len(chosen) == 1:
+        return chosen[0]
+    draw = weighted(chosen, mix.values())
+    return lambda: draw()()

@@ -1,0 +1,192 @@
+"""Reads a workload file (TOML) into a `Scenario`. Values are parsed like those of the flags of the same name."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Collection, Mapping
+from pathlib import Path
+from typing import Any, TypeVar
+
+from confman_tui.core.errors import UsageError
+from confman_tui.settings import scenarios, values
+from confman_tui.settings.scenarios import Scenario
+from confman_tui.settings.settings_file import read_toml
+from confman_tui.settings.workload import (
+    MAX_KEYS,
+    MAX_LEASES,
+    MAX_LIST_SIZE,
+    MAX_WATCHERS,
+    Distribution,
+    OperationKind,
+    Workload,
+)
+
+DEFAULT_KEYS = 1000
+MAX_VALUE_SIZES = 32
+_MAX_WEIGHT = 10**9
+_MAX_NAME = 32
+_T = TypeVar("_T")
+
+
+def load_workload(source: str) -> Scenario:
+    """The preset of this name, or else the workload in the file at this path.
+
+    Raises:
+        UsageError: the file is missing or invalid. The message names the file, the field and what is allowed.
+    """
+    presets = {preset.name: preset for preset in scenarios.PRESETS}
+    if source.lower() in presets:
+        return presets[source.lower()]
+    path = Path(source)
+    document = read_toml(path, "workload file", 'users = 10 or duration = "30s"')
+    if document is None:
+        raise UsageError(f"--workload: {values.shown(source)} is neither a file nor a preset ({', '.join(presets)})")
+    try:
+        return parse_workload(document, path.stem)
+    except ValueError as error:
+        raise UsageError(f"{path}: {error}") from None
+
+
+def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
+    """The scenario that a parsed file describes; ``stem`` is the file's name. Raises ValueError."""
+    given = {field: _within(field, FIELDS[field], value) for field, value in _known(document, FIELDS, "field").items()}
+    if "operations" not in given:
+        raise ValueError("the table [operations] is missing; it holds weights such as get = 95 and overwrite = 5")
+    if "rate" in given and any(given.get("think_time", ())):
+        raise ValueError("rate and think_time both set the pace; leave one of the two out")
+    keys = given.get("keys", DEFAULT_KEYS)
+    if given.get("list_size", 0) > keys:
+        raise ValueError(f"list_size is {given['list_size']}, but there are only {keys} keys")
+    workload = Workload(
+        name=given.get("name") or _name_from(stem),
+        mix=given["operations"],
+        keys=keys,
+        **{_RENAMED.get(field, field): value for field, value in given.items() if field in _OPTIONAL},
+    )
+    pace = {_RENAMED.get(field, field): given[field] for field in ("users", "duration", "rate") if field in given}
+    return scenarios.custom(workload, **pace)
+
+
+def _known(table: Mapping[str, object], known: Collection[str], what: str) -> dict[str, object]:
+    """The table with normalised keys. Raises ValueError for an unknown or repeated one."""
+    found: dict[str, object] = {}
+    for written, value in table.items():
+        name = written.strip().lower().replace("-", "_")
+        if name in found:
+            raise ValueError(f"{name} is set twice; leave one of the two out")
+        if name not in known:
+            if name in FIELDS:
+                raise ValueError(f"{name} is not an operation; move it above the first table")
+            if name in tuple(OperationKind):
+                raise ValueError(f"{name} belongs in the table [operations]")
+            hint = f" (did you mean {close}?)" if (close := values.closest(name, known)) else ""
+            raise ValueError(f"unknown {what} {values.shown(written)}{hint}; allowed: {', '.join(known)}")
+        found[name] = value
+    return found
+
+
+def _within(field: str, parse: Callable[[Any], _T], value: object) -> _T:
+    """Parse a value, naming its field in an error."""
+    try:
+        return parse(value)
+    except ValueError as error:
+        raise ValueError(f"{field}: {error}") from None
+
+
+def _text(value: object) -> str:
+    if isinstance(value, bool) or not isinstance(value, str | int | float):
+        raise ValueError("must be a number or a string")
+    return str(value)
+
+
+def _scalar(parse: Callable[[str], _T]) -> Callable[[object], _T]:
+    return lambda value: parse(_text(value))
+
+
+def _weight(value: object) -> float:
+    text = _text(value)
+    weight = value if isinstance(value, float) else values.number(values.tidy(text).removesuffix("%").strip())
+    if weight is None or not 0 <= weight <= _MAX_WEIGHT:
+        raise ValueError(f"{values.shown(text)} must be a weight from 0 to {_MAX_WEIGHT:,}")
+    return float(weight)
+
+
+def _positive(weights: Mapping[_T, float]) -> dict[_T, float]:
+    if not any(weights.values()):
+        raise ValueError("at least one weight must be greater than 0")
+    return {key: weight for key, weight in weights.items() if weight}
+
+
+def _operations(table: object) -> dict[OperationKind, float]:
+    if not isinstance(table, dict):
+        raise ValueError("must be a table: [operations], then weights such as get = 95")
+    given = _known(table, tuple(OperationKind), "operation")
+    return _positive({kind: _within(kind, _weight, given[kind]) for kind in OperationKind if kind in given})
+
+
+def _value_sizes(value: object) -> tuple[tuple[int, float], ...]:
+    """One size, a list of equally likely ones, or a table of sizes with weights."""
+    listed = value if isinstance(value, list) else [value]
+    pairs = list(value.items()) if isinstance(value, dict) else [(size, 1) for size in listed]
+    if not 1 <= len(pairs) <= MAX_VALUE_SIZES:
+        raise ValueError(f"must have 1 to {MAX_VALUE_SIZES} sizes")
+    weights: dict[int, float] = {}
+    for written, weight in pairs:
+        size = values.payload(_text(written))
+        weights[size] = weights.get(size, 0.0) + _within(values.shown(str(written)), _weight, weight)
+    return tuple(sorted(_positive(weights).items()))
+
+
+def _think_time(value: object) -> tuple[float, float]:
+    texts = [_text(part) for part in (value if isinstance(value, list) else [value])]
+    for text in texts:
+        if values.number(values.tidy(text)):
+            raise ValueError(f'{values.shown(text)} needs a unit, as in "10ms" or "1s"')
+    times = list(map(values.seconds(0.0, 60.0, "0 to 60 s", zero=True), texts))
+    if len(times) not in (1, 2) or times[0] > times[-1]:
+        raise ValueError('must be one time, or a minimum and a maximum such as ["10ms", "50ms"]')
+    return times[0], times[-1]
+
+
+def _name(text: str) -> str:
+    name = values.tidy(text).lower()
+    if not re.fullmatch(r"[a-z][a-z0-9_-]*", name) or len(name) > _MAX_NAME:
+        raise ValueError(f"{values.shown(text)} must be up to {_MAX_NAME} letters, digits, - and _, a letter first")
+    if _is_reserved(name):
+        raise ValueError(f"{name} is the name of a built-in scenario or command; choose another")
+    return name
+
+
+def _name_from(stem: str) -> str:
+    """A valid name for a file that states none."""
+    name = re.sub(r"[^a-z0-9_]+", "-", stem.lower()).strip("-")
+    if not name[:1].isalpha() or _is_reserved(name):
+        name = f"workload-{name}"
+    return name[:_MAX_NAME].strip("-")
+
+
+def _is_reserved(name: str) -> bool:
+    taken = (*scenarios.names(), *scenarios.GROUPS, scenarios.DRILL_NAME, "sweep", "watch", "capacity")
+    return scenarios.ran_as(name, 1) in {scenarios.ran_as(other, 1) for other in taken}
+
+
+FIELDS: Mapping[str, Callable[[object], Any]] = {
+    "name": _scalar(_name),
+    "operations": _operations,
+    "keys": _scalar(values.integer(1, MAX_KEYS)),
+    "distribution": _scalar(lambda text: Distribution(values.choice(tuple(Distribution))(text))),
+    "value_size": _value_sizes,
+    "list_size": _scalar(values.integer(1, MAX_LIST_SIZE)),
+    "users": _scalar(values.integer(1, values.MAX_USERS)),
+    "rate": _scalar(values.rate),
+    "think_time": _think_time,
+    "duration": _scalar(values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")),
+    "watchers": _scalar(values.integer(0, MAX_WATCHERS)),
+    "leases": _scalar(values.integer(0, MAX_LEASES)),
+    "lease_ttl": _scalar(values.seconds(2.0, 3600.0, "2 s to 1 h")),
+    "routing": _scalar(values.choice(("healthy", "round-robin", "pinned"))),
+}
+"""The parser of each field."""
+_RENAMED = {"value_size": "value_sizes", "think_time": "think_s", "lease_ttl": "lease_ttl_s", "duration": "duration_s"}
+_OPTIONAL = ("distribution", "value_size", "list_size", "think_time", "watchers", "leases", "lease_ttl", "routing")
+"""Fields whose defaults are those of `Workload`."""

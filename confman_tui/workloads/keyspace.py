@@ -1,0 +1,59 @@
+"""The keys of a workload: their names, and how requests choose among them. Pure."""
+
+from __future__ import annotations
+
+import random
+import re
+from array import array
+from bisect import bisect
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+from itertools import accumulate
+from typing import TypeVar
+
+from confman_tui.settings.tiers import WorkloadNamespaces
+from confman_tui.settings.workload import Distribution
+
+ZIPF_EXPONENT = 0.99
+"""YCSB's constant."""
+_T = TypeVar("_T")
+
+
+@dataclass(frozen=True, slots=True)
+class KeySpace:
+    """The keys of one run, numbered from 0. Names are computed, so a plan stays small however many there are."""
+
+    namespaces: WorkloadNamespaces
+    token: str
+    """Hex digits in every name. They differ between runs, so that a delayed write can't change a later run's keys."""
+    count: int
+    listed: int = 0
+    """How many of them, the last ones, are in the namespace that ``list`` reads."""
+
+    def name(self, number: int) -> str:
+        """The name of a key, without its namespace."""
+        return f"item-{self.token}-{number}"
+
+    def key(self, number: int) -> tuple[str, str]:
+        """The namespace and the name of a key."""
+        in_list = number >= self.count - self.listed
+        return self.namespaces.listed if in_list else self.namespaces.items, self.name(number)
+
+    def contains(self, namespace: str, name: str) -> bool:
+        """Whether a key belongs to this run."""
+        found = re.fullmatch(r"item-([0-9a-f]+)-([0-9]{1,9})", name)
+        return bool(namespace in self.namespaces and found and found[1] == self.token and int(found[2]) < self.count)
+
+
+def weighted(choices: Sequence[_T], weights: Iterable[float]) -> Callable[[], _T]:
+    """A function that draws one of the choices, in logarithmic time."""
+    bounds = array("d", accumulate(weights))
+    total, last = bounds[-1], len(bounds) - 1
+    return lambda: choices[bisect(bounds, random.random() * total, 0, last)]
+
+
+def key_chooser(count: int, distribution: Distribution) -> Callable[[], int]:
+    """A function that draws a key's number. With a Zipfian distribution, key 0 is the most popular."""
+    if distribution is Distribution.ZIPFIAN:
+        return weighted(range(count), (rank**-ZIPF_EXPONENT for rank in range(1, count + 1)))
+    return lambda: int(random.random() * count)

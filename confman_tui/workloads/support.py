@@ -1,0 +1,44 @@
+"""Refuses a workload that a system can't run, or whose writes could not be verified."""
+
+from __future__ import annotations
+
+from confman_tui.core.errors import UsageError
+from confman_tui.settings import Settings
+from confman_tui.settings.payload_kinds import PayloadKind
+from confman_tui.settings.scenarios import Scenario
+from confman_tui.settings.values import size_words
+from confman_tui.settings.workload import MAX_LISTED_VALUE, MAX_SEEDED_BYTES, MIN_UNIQUE_VALUE, OperationKind, Workload
+from confman_tui.systems import supports
+from confman_tui.systems.interface import System
+
+
+def check_workload(scenario: Scenario, system: System, settings: Settings) -> None:
+    """Raise UsageError, naming the operation or the field. Sends nothing."""
+    workload = scenario.workload
+    for kind in workload.mix:
+        if not supports(system, kind):
+            offered = ", ".join(other for other in OperationKind if supports(system, other))
+            raise UsageError(
+                f"{scenario.name} needs {kind}, but {system.facts.title}'s API has no such operation; it has {offered}"
+            )
+    for payload_bytes in settings.payload_steps or (settings.payload_bytes,):
+        if problem := _value_problem(workload, system, payload_bytes, PayloadKind(settings.payload_kind)):
+            raise UsageError(f"{scenario.name}: {problem}")
+
+
+def _value_problem(workload: Workload, system: System, payload_bytes: int, payload_kind: PayloadKind) -> str:
+    sizes, facts = workload.sizes(payload_bytes), system.facts
+    if workload.value_sizes and max(sizes) > facts.largest_value:
+        return (
+            f"value_size {size_words(max(sizes))} is too large; {facts.title} takes {size_words(facts.largest_value)}"
+        )
+    if OperationKind.LIST in workload.mix and max(sizes) > MAX_LISTED_VALUE:
+        return f"list allows a value_size of at most {size_words(MAX_LISTED_VALUE)}"
+    for kind in (OperationKind.OVERWRITE, OperationKind.CAS):
+        if kind in workload.mix and min(sizes) < MIN_UNIQUE_VALUE:
+            return f"{kind} needs a value_size of at least {MIN_UNIQUE_VALUE} bytes to tell its writes apart"
+    if OperationKind.OVERWRITE in workload.mix and payload_kind is PayloadKind.SAME:
+        return "overwrite can't be verified with --payload-kind same; use random or json"
+    if (total := workload.keys * workload.mean_bytes(payload_bytes)) > MAX_SEEDED_BYTES:
+        return f"keys times value_size is {size_words(total)}; the limit is {size_words(MAX_SEEDED_BYTES)}"
+    return ""
