@@ -7,7 +7,9 @@ from collections.abc import Mapping
 from copy import copy
 
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState
+from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, Fact, NodeState
+
+MAX_MEMBER_CHANGES = 1000
 
 
 class Watched:
@@ -24,6 +26,8 @@ class Watched:
         """The longest time without a leader that is over, in seconds."""
         self.evidence = ""
         """That of the latest spurious election."""
+        self.member_changes: tuple[Fact, ...] = ()
+        """The latest changes of the membership."""
         self._without_s = 0.0
         self._without_since: float | None = None
         """Since when nobody leads; None while a node does."""
@@ -36,8 +40,8 @@ class Watched:
         kept._causes = dict(self._causes)
         return kept
 
-    def take(self, news: ClusterView | Election) -> None:
-        """The view after a poll that changed something, or an election, as far as it was measured."""
+    def take(self, news: ClusterView | Fact | Election) -> None:
+        """The view after a poll that changed something, a fact, or an election, as far as it was measured."""
         match news:
             case ClusterView(leader=None) if any(node.state is NodeState.UNKNOWN for node in news.nodes):
                 pass  # the leader may not have been asked yet
@@ -49,6 +53,8 @@ class Watched:
                 seconds = max(0.0, (news.leader_since or news.at) - self._without_since)
                 self._without_s, self.longest_s = self._without_s + seconds, max(self.longest_s, seconds)
                 self._without_since = None
+            case Fact(kind) if kind.changes_membership:
+                self.member_changes = (*self.member_changes, news)[-MAX_MEMBER_CHANGES:]
             case Election() if not news.stalled:
                 self._causes[news.origin] = news.cause or ElectionCause.UNKNOWN
                 self.evidence = news.evidence if news.cause is ElectionCause.SPURIOUS else self.evidence

@@ -15,6 +15,7 @@ from enum import StrEnum
 from itertools import takewhile
 
 from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteWindow
+from confman_tui.cluster.states import Fact
 from confman_tui.cluster.watched import Watched
 from confman_tui.faults.node_return import NodeReturn
 from confman_tui.results.cluster_events import (
@@ -89,6 +90,7 @@ class Account:
                 self._acknowledged(event)
             case FactObserved(fact):
                 self.roles.take(fact)
+                self.watched.take(fact)
             case ClusterChanged(view):
                 self.watched.take(view)
                 self.roles.take(view)
@@ -223,6 +225,12 @@ def _happened(result: ScenarioResult, name: Name) -> Iterator[Happening]:
     if (bound := result.generator_bound) is not None and bound.since is not None:
         yield Happening(bound.since, Kind.LOAD, f"generator-bound: {bound.reason}")
     yield from happenings(result.elections, result.outages, result.returns, name)
+    yield from member_happenings(result.membership_changes)
+
+
+def member_happenings(changes: Sequence[Fact]) -> Iterator[Happening]:
+    """The changes of the membership."""
+    return (Happening(fact.at, Kind.OTHER, fact.detail) for fact in changes)
 
 
 def happenings(

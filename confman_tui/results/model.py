@@ -10,6 +10,7 @@ from confman_tui.checks.reads.availability import NodeAvailability
 from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.states import Fact
 from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.core.errors import ExitReason, exit_code_of
 from confman_tui.faults.node_return import NodeReturn
@@ -294,6 +295,8 @@ class ScenarioResult:
     """What else its verdict counts: it was interrupted, or its files could not be written."""
     remarks: tuple[str, ...] = ()
     """What limits its figures on this system, in words."""
+    membership_changes: tuple[Fact, ...] = ()
+    """In order; of repeated runs those of all."""
 
     @property
     def of_scenario(self) -> str:

@@ -27,6 +27,8 @@ def watch_headline(watched: Watched, now: float) -> str:
     without = watched.without_leader_s(now)
     leaderless = f"{seconds(without)} without a leader" if without else "never without a leader"
     when = since(watched.began, now) if watched.began is not None else "so far"
+    if changes := len(watched.member_changes):
+        leaderless += f", {changes} membership change{'s' * (changes != 1)}"
     return f"{many or 'no'} election{'s' * (many != 1)} {when}{causes}, {leaderless}"
 
 

@@ -59,6 +59,10 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "elections": [election_document(election) for election in result.elections],
         "election_causes": to_json(cause_counts(result.elections)),
         "returns": [return_document(returned) for returned in result.returns],
+        "membership_changes": [
+            {"at": iso(fact.at, "microseconds"), "kind": str(fact.kind), "node": fact.node, "detail": fact.detail}
+            for fact in result.membership_changes
+        ],
         "availability": to_json(result.availability, 3),
         "verification": verification_document(result.verification),
         "reads_verdict": reads_document(result.reads_verdict),
@@ -345,6 +349,7 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
             for one in document.get("outages", ())
         ],
         "generator_bound": _fields(document, "generator_bound", lambda bound: _timed_fields(bound, "since")),
+        "membership_changes": [_timed_fields(fact, "at") for fact in document.get("membership_changes", ())],
         "returns": [return_fields(returned) for returned in document.get("returns", ())],
         "verification": _fields(document, "verification", verification_fields),
         "repeats": [{**run, "started": from_iso(run["started"])} for run in document.get("repeats", ())],

@@ -6,7 +6,15 @@ from collections.abc import Sequence
 
 from confman_tui.cluster.elections import Election
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.account import Happening, Kind, account_of, fault_words, happenings, outage_cause
+from confman_tui.results.account import (
+    Happening,
+    Kind,
+    account_of,
+    fault_words,
+    happenings,
+    member_happenings,
+    outage_cause,
+)
 from confman_tui.results.formatting import clock_time, milliseconds, one_line, per_cent, rate, seconds, sensible
 from confman_tui.results.headline import TONES, headline, opening
 from confman_tui.results.model import Outage, ScenarioResult, ThresholdResult
@@ -128,6 +136,7 @@ def _happened(data: RunData) -> Sequence[Happening]:
         return account_of(data.result)
     account = data.account
     found = [Happening(fault.at, Kind.FAULT, fault_words(fault)) for fault in account.faults]
+    found += member_happenings(account.watched.member_changes)
     return sorted([*found, *happenings(account.elections, _outages(data), account.returns)], key=lambda one: one.at)
 
 

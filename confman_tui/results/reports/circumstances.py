@@ -69,6 +69,8 @@ def _settings_table(data: RunData) -> Table:
         "Settings",
         ("system", cluster.get("system")),
         ("nodes", ", ".join(map(short_node, nodes_of(data)))),
+        ("cluster ID", cluster.get("cluster_id")),
+        ("members at the end", _members(cluster.get("members"))),
         ("leader at the end", (led := cluster.get("leader")) and f"{short_node(str(led))}, term {cluster.get('term')}"),
         ("certificates", cluster.get("insecure") is True and "not verified (--insecure)"),
         *((name, settings.get(name)) for name in ("consistency", "writes", "verify", "workers", "expect_workers")),
@@ -79,6 +81,15 @@ def _settings_table(data: RunData) -> Table:
             use and f"{use.polls:,} polls, {use.probe_writes:,} probe writes, {use.scrapes:,} scrapes",
         ),
         ("run", data.id),
+    )
+
+
+def _members(members: object) -> str:
+    return ", ".join(
+        f"{member.get('name')} ({'voter' if member.get('voter') else 'learner'}"
+        f"{'' if member.get('endpoint') else ', not observed'})"
+        for member in (members if isinstance(members, list) else ())
+        if isinstance(member, Mapping)
     )
 
 

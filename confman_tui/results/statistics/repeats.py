@@ -58,6 +58,7 @@ def combined(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioResult:
         repeats=(*before, repetition_of(latest, len(before) + 1)),
         elections=(*earlier.elections, *latest.elections),
         returns=(*earlier.returns, *latest.returns),
+        membership_changes=(*earlier.membership_changes, *latest.membership_changes),
         outages=(*earlier.outages, *latest.outages),
         verification=added_verdicts((earlier.verification, latest.verification)),
         reads_verdict=added_reads((earlier.reads_verdict, latest.reads_verdict)),

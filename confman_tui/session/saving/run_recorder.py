@@ -124,7 +124,7 @@ class ScenarioRun:
         self.plan = plan
         self.entries_before = entries_before
         self.account = Account()
-        self.availability = ReadAvailability(cluster.nodes, plan.request_timeout_s)
+        self.availability = ReadAvailability(cluster.monitor.view.readable, plan.request_timeout_s)
         self.is_step = bool(stem)
         # the number of users of an open loop follows from its rate, so it is not part of the name
         named = bool(stem) or plan.rate is not None
@@ -323,6 +323,7 @@ class ScenarioRun:
             entries_before=self.entries_before,
             outcome=outcome,
             elections=tuple(self.account.elections),
+            membership_changes=self.account.watched.member_changes,
             returns=tuple(self.account.returns),
             outages=self.account.outages(began, outcome.ended),
             availability=self._nodes_availability(outcome, checked=reads_verdict is not None),

@@ -17,7 +17,7 @@ from confman_tui.results.thresholds.evaluation import election_figure, judged
 from confman_tui.results.thresholds.words import failure_words
 from confman_tui.results.verdict import Verdict, in_order
 from confman_tui.results.watch_words import watch_headline
-from confman_tui.session.events import ClusterChanged, ElectionMeasured, Event, Sink
+from confman_tui.session.events import ClusterChanged, ElectionMeasured, Event, FactObserved, Sink
 from confman_tui.session.session import CLEAN_WITHIN_S, Session
 from confman_tui.session.target.connection import MakeDemo
 from confman_tui.settings import Settings
@@ -42,7 +42,7 @@ class WatchSession(Session):
     def show(self, event: Event) -> None:
         """Send an event to the front end, count and record it."""
         match event:
-            case ClusterChanged(news) | ElectionMeasured(news):
+            case ClusterChanged(news) | FactObserved(news) | ElectionMeasured(news):
                 self.watched.take(news)
         super().show(event)
 
