@@ -133,7 +133,8 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
         return stranger_words(view.stranger, state)
     term = f"term {view.term}" if view.term is not None else "term unknown"
     away = [node for node in view.nodes if node.state in UNREACHABLE_STATES]
-    if len(away) * 2 >= len(view.nodes) and away:
+    membership = view.membership
+    if away and len(membership.voters) - membership.votes(node.node for node in away) < membership.quorum:
         names = [name_of(node.node, state.names) for node in away]
         listed = names[0] if len(names) == 1 else f"{', '.join(names[:-1])} and {names[-1]}"
         return f"{term}, no quorum: {listed} unreachable"

@@ -72,6 +72,7 @@ _TEXTS = {
     "consistency": "serializable",
     "ca-file": "ca.pem",
     "insecure": "true",
+    "discover": "true",
     "wait": "5s",
     "request-timeout": "7s",
     "poll": "200ms",

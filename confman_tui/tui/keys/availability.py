@@ -131,11 +131,12 @@ def _why_no_drill(state: UiState) -> str | None:
     config = state.config
     if config is not None and not config.faults:
         return f"A drill injects faults. {NOT_ALLOWED}"
-    if config is not None and len(config.nodes) < LEAST_NODES:
-        few = "this is 1" if len(config.nodes) == 1 else f"these are {len(config.nodes)}"
-        return f"A drill needs at least three nodes, and {few}: without its leader no majority is left."
+    voters = len(state.view.membership.voters) if state.view is not None else LEAST_NODES
+    if voters < LEAST_NODES:
+        few = "this is 1" if voters == 1 else f"these are {voters}"
+        return f"A drill needs at least three voters, and {few}: without its leader no majority is left."
     hurt = state.touched(DOWN_BY_US)
-    for node in state.view.nodes if state.view is not None else ():
+    for node in state.view.present if state.view is not None else ():
         if node.state in NO_ANSWER_STATES or (node.node in hurt and node.state not in WELL_STATES):
             ours = node.node in hurt or (config is not None and config.demo and node.state is NodeState.REFUSED)
             way = f"; {shown_key('revive', state.keys)} brings it back" if ours else ""
@@ -168,6 +169,8 @@ def _why_no_fault(action: str, state: UiState) -> str | None:
         return None
     if action == "fault":
         return None if followers(state) else "There is no follower."
+    if state.view.leader_is_unlisted:
+        return "The leader has no endpoint here: add it to --nodes, or use --discover."
     return None if state.view.leader is not None else "No node leads now."
 
 
@@ -179,7 +182,7 @@ def _ended(state: UiState) -> bool:
 def followers(state: UiState) -> tuple[str, ...]:
     """Nodes that don't lead, in order."""
     view = state.view
-    return tuple(node.node for node in view.nodes if node.node != view.leader) if view else ()
+    return tuple(node.node for node in view.present if node.node != view.leader) if view else ()
 
 
 def fault_kinds(state: UiState, node: str) -> tuple[FaultKind, ...]:
