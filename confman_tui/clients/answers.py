@@ -56,7 +56,7 @@ def error_of(answer: Answer, name: str, system: System) -> ClusterError:
     kind, words = _ERRORS[meaning]
     if meaning in (Meaning.BUSY, Meaning.REJECTED):
         words = text or words
-    return kind(f"{answer.status} from {name}: {system.facts.advice.get(meaning, words)}")
+    return kind(f"{answer.status} from {name}: {system.facts.explain(answer.outcome) or words}")
 
 
 def not_confman(answer: Answer, system: System) -> NotConfmanError:

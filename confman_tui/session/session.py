@@ -31,6 +31,7 @@ from confman_tui.session.saving.amending import amend
 from confman_tui.session.saving.late_writes import LateCheck
 from confman_tui.session.saving.run_keeping import RunKeeping
 from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.target.connect_errors import environment_hint
 from confman_tui.session.target.connection import Connection, MakeDemo, start_demo
 from confman_tui.session.target.finding import find_cluster
 from confman_tui.session.workers import SETTLE_S, WorkerWait, worker_plan
@@ -88,7 +89,7 @@ class Session:
         self.ending = asyncio.Event()
         """Set when the program is ending."""
         self.is_open = False
-        """Whether a cluster was found, its key accepted, its data seeded."""
+        """Whether a cluster was found, and its credentials accepted."""
         self.results: tuple[ScenarioResult, ...] = ()
         """Results of finished scenarios, the latest of each name."""
         self.series: tuple[Series, ...] = ()
@@ -190,7 +191,7 @@ class Session:
     # -- opening
 
     async def open(self, *, demo: bool = False) -> None:
-        """Start the demo cluster if asked, find the cluster and its leader, check the key, seed.
+        """Start the demo cluster if asked, find the cluster and its leader, and check the credentials.
 
         Raises:
             UsageError: an address, a port or the output folder is wrong, or it would seed too much.
@@ -222,23 +223,34 @@ class Session:
             self.notice(str(error), Level.ERROR)
         if self._stopped_before_open():
             return
-        try:
-            await unless_stopped(cluster.dataset.claim(), self.stop_asked)
-        except StoppedError:
+        # A user's cluster gets no write before a run has passed its checks. The dashboard seeds Confman at once.
+        seeds_now = cluster.demo is not None or (self.interactive and cluster.system is CONFMAN)
+        if seeds_now and not await self._begin_writing():
             self._stopped_before_open()
             return
-        if not self.settings.read_only:
-            cluster.monitor.observer.start_probe()
         with contextlib.suppress(StoppedError):
             await unless_stopped(cluster.dataset.announce_leftovers(), self.stop_asked)
-        if not self.stopping():
+        if seeds_now and not self.stopping():
             try:
                 await self.seed()
             except UnconfirmedVolumeError:
                 self.is_open = True  # another tier can be chosen
                 raise
+        elif self.interactive and not (seeds_now or self.settings.read_only):
+            self.notice("nothing is written to this cluster until you start a scenario")
         self.is_open = True
         self.rest()
+
+    async def _begin_writing(self) -> bool:
+        """Reserve the tier and start the write probe, unless that has been done. False after a stop."""
+        dataset = self.cluster.dataset
+        if not (dataset.claimed or self.settings.read_only):
+            try:
+                await unless_stopped(dataset.claim(), self.stop_asked)
+            except StoppedError:
+                return False
+            self.cluster.monitor.observer.start_probe()
+        return True
 
     def _stopped_before_open(self) -> bool:
         """Whether the program is ending. Raises ClusterError if only the opening was stopped: without a checked key and
@@ -251,6 +263,10 @@ class Session:
         """Find the cluster, or start the demo cluster, and wait for its leader; nothing is written. After a stop it
         returns at once with the present state. Raises as `open` does, and StoppedError if the stop came before it
         was known what the nodes are."""
+        with environment_hint(self.settings):
+            return await self._connect(demo=demo)
+
+    async def _connect(self, *, demo: bool) -> Connection:
         await self._leave_cluster()
         settings, processes = self.settings, None
         if demo:
@@ -324,10 +340,11 @@ class Session:
             self.phase(Phase.SEEDING, f"keys of {', '.join(dataset.namespaces)}")
         else:
             self.phase(Phase.SEEDING, f"tier {dataset.tier.name}, {Volume(dataset.tier.keys, dataset.usual_bytes)}")
-        await dataset.seed()
+        if await self._begin_writing():
+            await dataset.seed()
 
     async def seed_if_needed(self) -> None:
-        """Seed the data if an earlier stop or failure prevented that."""
+        """Seed the data unless it is there. On a user's cluster this is the first write, so refusals come before."""
         if not self.cluster.dataset.seeded and not self.interrupted:
             await self.seed()
 

@@ -69,6 +69,12 @@ _OF_TEXT: Final = (
     ("node is not the leader", Meaning.NO_LEADER, True),
     # the node can't reach the leader that it names
     ("rpc error getting client", Meaning.NO_LEADER, True),
+    ("rate limit exceeded", Meaning.BUSY, True),
+    # Transient. A server may have forwarded the write once before, so its outcome is not certain.
+    ("Raft leader not found in server lookup mapping", Meaning.NO_LEADER, False),
+    ("leadership transfer in progress", Meaning.NO_LEADER, False),
+    ("Not ready to serve consistent reads", Meaning.NO_LEADER, False),
+    ("timed out enqueuing operation", Meaning.BUSY, False),
     ("strconv.ParseUint", Meaning.REJECTED, True),
     ("leadership lost while committing log", Meaning.NOT_REPLICATED, False),
     ("rpc error making call", Meaning.NOT_REPLICATED, False),
@@ -92,6 +98,8 @@ class Consul:
         has_namespaces=False,
         ignores_case=False,
         longest_election_timeout_s=10.0,
+        connection_limit=200,
+        connection_limit_setting="http_max_conns_per_client",
         advice={
             Meaning.LOGIN: "the token was refused; --api-key or CONFMAN_BENCH_API_KEY",
             Meaning.FORBIDDEN: "it needs a token that may read and write keys that begin with bench- (key_prefix), and "
@@ -124,7 +132,9 @@ class Consul:
             answer = json.loads(body)
             if "Server" in answer["Config"] and not answer["Config"]["Server"]:
                 name, version = line(answer["Config"]["NodeName"]), line(answer["Config"]["Version"])
-                return Status(False, False, 0, None, f"client agent {name}", version, proxy=True)
+                return Status(
+                    False, False, 0, None, f"client agent {name}", version, proxy=True, connection_limit=_limit(answer)
+                )
             raft, member = answer["Stats"]["raft"], answer["Member"]
             state, term, leader = raft["state"], raft["term"], answer["Stats"]["consul"]["leader_addr"]
             address = f"{_host(member['Addr'])}:{member['Tags']['port']}"
@@ -132,15 +142,24 @@ class Consul:
             servers = tuple(map(line, _SERVER_ID.findall(raft["latest_configuration"])))
             version = line(answer["Config"]["Version"])
         except (ValueError, KeyError, TypeError, RecursionError):
-            meaning = self.outcome(code, body).meaning
-            if meaning in UNKNOWN_CLIENT:
-                raise StatusError(self.facts.advice[meaning], foreign=False) from None
+            outcome = self.outcome(code, body)
+            if outcome.meaning in UNKNOWN_CLIENT:
+                raise StatusError(f"refuses to tell its status: {self.facts.explain(outcome)}", foreign=False) from None
             raise StatusError(described(code, body), foreign=True) from None
         if not (isinstance(term, str) and term.isascii() and term.isdigit() and len(term) < 20):
             raise StatusError(f"term {line(json.dumps(term), 40)} is not an integer", foreign=False)
         known = isinstance(leader, str) and leader != ""
         leads = state == "Leader" and known
-        return Status(leads, known and votes, int(term), leader if known else None, address, version, identity=servers)
+        return Status(
+            leads,
+            known and votes,
+            int(term),
+            leader if known else None,
+            address,
+            version,
+            identity=servers,
+            connection_limit=_limit(answer),
+        )
 
     def members(self, body: bytes) -> MemberList:
         """See `ListsMembers`. Consul has no cluster ID, and servers don't advertise their HTTP address."""
@@ -172,6 +191,8 @@ class Consul:
         text = line((body or b"")[:200].decode("utf-8", "replace"), 100)
         if code == 404 and not text:
             return Outcome(Meaning.MISSING, False)
+        if code == 429 and "concurrent connections" in text:
+            text = f"too many connections from this address ({self.facts.connection_limit_setting})"
         if code in _OF_STATUS:
             return _OF_STATUS[code]._replace(text=text if code != 200 else "")
         for part, meaning, not_done in _OF_TEXT:
@@ -240,6 +261,13 @@ class Consul:
         """See `System`. Consul can't count: it lists the keys."""
         left_out = tuple(f"{name}/" for name in without)
         return _List(beginning, "keys", lambda key: int(not key.startswith(left_out)))
+
+
+def _limit(agent: Mapping[str, Any]) -> int | None:
+    """The connection limit in an agent's description of itself."""
+    config = agent.get("DebugConfig")
+    limit = config.get("HTTPMaxConnsPerClient") if isinstance(config, dict) else None
+    return max(0, limit) if isinstance(limit, int) else None
 
 
 def _host(address: str) -> str:

@@ -48,6 +48,9 @@ _SERIALIZABLE: Final = "serializable"
 _MOST_ERROR_BYTES: Final = 64 * 1024
 _PAGE: Final = 500
 """Entries in one answer of a list: a node makes each answer in its memory."""
+_KEYS_PAGE: Final = 10_000
+"""The same without values. A node walks the whole range for each page, so pages must be few."""
+_STATUS_DENIED: Final = "permission denied; it needs a --user, and in some etcd versions one with the root role"
 _HEADER: Final = b'{"header":{'
 _NULL: Final = "AA=="
 """The byte 0: the first key of all, and as the end of a range the end of all."""
@@ -59,8 +62,8 @@ _OF_MESSAGE: Final = (
     ("no leader", Meaning.NO_LEADER, True),
     # only reads are answered so
     ("leader changed", Meaning.NO_LEADER, True),
-    # the node knew no leader for 7 s, and proposed nothing
-    ("context deadline exceeded", Meaning.NO_LEADER, True),
+    # usually nothing was proposed, but Raft can also return this after it took the proposal
+    ("context deadline exceeded", Meaning.NO_LEADER, False),
     ("not supported for learner", Meaning.BUSY, True),
     ("request timed out", Meaning.NOT_REPLICATED, False),
     ("too many requests", Meaning.BUSY, True),
@@ -98,9 +101,16 @@ class Etcd:
         remarks={0: "through etcd's JSON gateway; over gRPC it serves some 1.7 times the writes and 3 times the reads"},
         after_cleaning="the benchmark's keys are removed; their history takes space until etcd compacts it",
         advice={
-            Meaning.LOGIN: "it wants a user with the right password; --user and CONFMAN_BENCH_PASSWORD",
-            Meaning.FORBIDDEN: "this user may not do that; it needs to read and write keys that begin with bench-",
-            Meaning.FULL: "NOSPACE, its space is used up: compact, defragment and disarm the alarm, or raise its quota",
+            Meaning.LOGIN: "the session's token is not accepted; check that all members have the same --auth-token",
+            Meaning.FORBIDDEN: "it needs a --user that may read and write keys that begin with bench- (with "
+            "--read-only: read those of --namespace)",
+            Meaning.FULL: "compact, defragment and disarm the alarm, or raise the quota",
+        },
+        advice_by_reason={
+            "user name is empty": "it needs a login: --user NAME and CONFMAN_BENCH_PASSWORD",
+            "authentication failed": "check --user and CONFMAN_BENCH_PASSWORD",
+            "CommonName": "with users, the JSON gateway refuses a client certificate that has a common name (CN): use "
+            "--protocol grpc, or a certificate without one",
         },
     )
     status_request = Request("POST", "/v3/maintenance/status", b"{}", _JSON)
@@ -122,9 +132,10 @@ class Etcd:
     def status(self, code: int, body: bytes) -> Status:
         """See `System`. A node leads if it names itself."""
         answer = _parsed(body)
-        if code != 200 and self.outcome(code, body).meaning in UNKNOWN_CLIENT:
-            # newer versions tell their status to users only
-            raise StatusError(self.facts.advice[Meaning.LOGIN], foreign=False)
+        outcome = self.outcome(code, body)
+        if outcome.meaning in UNKNOWN_CLIENT:
+            reason = _STATUS_DENIED if "permission denied" in outcome.text else self.facts.explain(outcome)
+            raise StatusError(f"refuses to tell its status: {reason}", foreign=False)
         header = answer.get("header")
         if code != 200 or not isinstance(header, dict) or "member_id" not in header or "version" not in answer:
             raise StatusError(described(code, _message(answer).encode() or body), foreign=True)
@@ -189,7 +200,7 @@ class Etcd:
         answer = _parsed(body)
         text = _message(answer)
         if not text and code == 400 and body:
-            text = line(body[:200].decode("utf-8", "replace"))
+            text = line(body[:200].decode("utf-8", "replace"), 100)
         for part, meaning, not_done in _OF_MESSAGE:
             if part in text:
                 return Outcome(meaning, not_done, f"NOSPACE, {text}" if meaning is Meaning.FULL else text)
@@ -325,7 +336,7 @@ class _Entries:
 
     def __init__(self, namespace: str, values: bool) -> None:
         self._namespace = namespace
-        self._asked = {**_range(f"{namespace}/"), "limit": _PAGE, "keys_only": not values}
+        self._asked = {**_range(f"{namespace}/"), "limit": _PAGE if values else _KEYS_PAGE, "keys_only": not values}
         self.request: Request | None = None
         self._turn()
 
@@ -363,7 +374,7 @@ class _Entries:
         elif not isinstance(_parsed(self._before).get("header"), dict):
             raise ValueError("no list")
         self.request = None
-        if self._found == _PAGE:
+        if self._found == self._asked["limit"]:
             self._turn()
         return ()
 

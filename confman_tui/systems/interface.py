@@ -135,6 +135,8 @@ class Status:
     """Whether it replicates the log but refuses clients' requests."""
     proxy: bool = False
     """Whether it only forwards requests to the members. It then knows no term."""
+    connection_limit: int | None = field(default=None, compare=False)
+    """Connections that it accepts from one address; 0: any number; None: it does not say."""
 
 
 class StatusError(ValueError):
@@ -234,6 +236,18 @@ class Facts:
     """What stays when all entries were removed, in words."""
     advice: Mapping[Meaning, str] = field(default_factory=dict)
     """What the user can do about a refused request, to stand behind a colon."""
+    advice_by_reason: Mapping[str, str] = field(default_factory=dict)
+    """Replaces `advice` where the server's reason contains the key."""
+    connection_limit: int = 0
+    """Connections that a node accepts from one address by default; 0: any number."""
+    connection_limit_setting: str = ""
+    """The name of the server's setting for that."""
+
+    def explain(self, outcome: Outcome) -> str:
+        """The server's reason for a refusal, followed by the advice for it; empty if there is no advice."""
+        specific = (advice for part, advice in self.advice_by_reason.items() if part in outcome.text)
+        advice = next(specific, self.advice.get(outcome.meaning, ""))
+        return f"{outcome.text}; {advice}" if advice and outcome.text else advice
 
 
 class Series(NamedTuple):

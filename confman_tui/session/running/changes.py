@@ -74,7 +74,7 @@ async def choose_tier(session: Session, tier: str) -> None:
         await dataset.change_tier(tier)
         session.settings = dataset.settings
         session.announce_configuration()
-        if not session.stopping():
+        if dataset.claimed and not session.stopping():
             await session.seed()
     session.rest()
 
@@ -87,6 +87,10 @@ async def put_back(session: Session) -> None:
     """
     session.begin_activity()
     dataset = session.cluster.dataset
+    if not (dataset.claimed or session.settings.read_only):
+        session.notice("nothing has been written yet")
+        session.rest()
+        return
     if dataset.seeded:
         session.phase(Phase.CLEANING, "back to the seeded state")
         await dataset.reset()

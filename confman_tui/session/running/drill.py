@@ -28,7 +28,8 @@ from confman_tui.results.verdict import BOUND, in_order, of_load
 from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import DrillPlan, nodes_down
-from confman_tui.session.running.runs import allow_connections, announce, new_run, plan_for, settings_here, under_way
+from confman_tui.session.running.preflight import preflight
+from confman_tui.session.running.runs import announce, new_run, plan_for, settings_here, under_way
 from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
@@ -53,7 +54,7 @@ async def run_drill(session: Session) -> DrillEnded | None:
     """
     refuse_writes(session.settings.read_only, (LOAD,))
     session.begin_activity()
-    allow_connections(session, plan_for(session, by_name(LOAD)).users)
+    await preflight(session, [plan_for(session, by_name(LOAD))], fault=session.settings.fault)
     await session.seed_if_needed()
     settings = session.settings
     plan = DrillPlan(

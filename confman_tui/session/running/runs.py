@@ -14,7 +14,6 @@ from dataclasses import dataclass, replace
 from confman_tui.clients.bounds import time_for
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.open_files import allow
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import senders_for
 from confman_tui.results.model import ScenarioResult
@@ -82,6 +81,8 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
         # large values take their time: 50 MB took a real cluster up to 7 s
         timeout_s += int(time_for(max(payload_bytes, dataset.seeded_bytes)))
     own_users = scenario.users if rate is None else senders_for(rate, scenario.users, timeout_s)
+    if rate is not None and (limit := session.cluster.connection_limit) is not None:
+        own_users = min(own_users, limit.safe_users(timeout_s))
     return RunPlan(
         scenario=scenario.name,
         users=(step.users if step is not None else settings.users) or own_users,
@@ -104,17 +105,6 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
         seeded_bytes=dataset.seeded_bytes,
         tls=TlsOptions.of(settings),
     )
-
-
-def allow_connections(session: Session, users: int) -> None:
-    """Allow enough open files for the connections of this number of users. Remote workers do this themselves.
-
-    Raises:
-        UsageError: there are too many for this system.
-    """
-    settings = session.settings
-    if settings.workers or not settings.expect_workers:
-        allow(users, len(session.cluster.monitor.nodes), settings.workers + settings.expect_workers)
 
 
 async def run_scenario(session: Session, scenario: Scenario, step: Step | None = None) -> ScenarioResult | None:
@@ -168,7 +158,7 @@ async def _prepare(session: Session, scenario: Scenario, step: Step | None, numb
         session.notice(f"{scenario.name} starts in a few seconds: waiting for fast polling to end")
         await cluster.monitor.wait_until_calm(CALM_WITHIN_S, session.stopping)
     plan = plan_for(session, scenario, step)
-    run = await new_run(session, plan, step.stem if step is not None else "", _schedule(session, plan, step))
+    run = await new_run(session, plan, step.stem if step is not None else "", schedule_of(session, plan, step))
     if session.stopping():
         return None
     session.phase(Phase.RUNNING, scenario.name)
@@ -178,7 +168,7 @@ async def _prepare(session: Session, scenario: Scenario, step: Step | None, numb
     return run
 
 
-def _schedule(session: Session, plan: RunPlan, step: Step | None) -> Schedule:
+def schedule_of(session: Session, plan: RunPlan, step: Step | None = None) -> Schedule:
     """The fault schedule of this run; raises UsageError if it is not possible."""
     if step is not None and not step.faults:
         return ()
@@ -194,7 +184,7 @@ async def new_run(session: Session, plan: RunPlan, stem: str = "", schedule: Sch
     await session.cluster.watch.prepare_run()
     entries_before = await session.cluster.count_entries() or 0  # None after a stop: the run will not begin
     space = await session.cluster.dataset.space() if plan.write_share else Space()
-    space.check(plan.scenario, _planned_writes(plan), plan.payload_bytes)
+    space.check(plan.scenario, planned_writes(plan), plan.payload_bytes)
     thresholds = for_run(asked_of(session.settings), plan.scenario, plan.users, plan.workload, session.chosen_scenarios)
     return ScenarioRun(
         plan,
@@ -211,7 +201,7 @@ async def new_run(session: Session, plan: RunPlan, stem: str = "", schedule: Sch
     )
 
 
-def _planned_writes(plan: RunPlan) -> float:
+def planned_writes(plan: RunPlan) -> float:
     """How many entries a run writes at most, by its rate or its users' pauses. Of a run without such a bound, what it
     may write before it can be stopped."""
     pause_s = sum(plan.wait_s) / 2

@@ -17,7 +17,8 @@ from confman_tui.results.model import ScenarioResult, Series, SeriesKind, Series
 from confman_tui.results.statistics.repeats import runs_of
 from confman_tui.results.tables.series_table import value_words
 from confman_tui.session.events import Level, Phase, SeriesEnded, SeriesStepEnded, SweepRefused
-from confman_tui.session.running.runs import Step, allow_connections, plan_for, run_scenario, settings_here
+from confman_tui.session.running.preflight import preflight
+from confman_tui.session.running.runs import Step, plan_for, run_scenario, settings_here
 from confman_tui.session.session import Session
 from confman_tui.session.target.existing_data import refuse_writes
 from confman_tui.settings.scenarios import SWEPT, Scenario, by_name
@@ -100,8 +101,12 @@ async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioRe
     """
     refuse_writes(session.settings.read_only, names)
     session.begin_activity()
-    users = (*session.settings.user_steps, *(plan_for(session, by_name(name)).users for name in names))
-    allow_connections(session, max(users, default=0))
+    plans = [
+        plan_for(session, scenario, step)
+        for scenario in map(by_name, names)
+        for step in _steps(session, scenario).values() or [None]
+    ]
+    await preflight(session, plans * session.settings.repeat)
     await session.seed_if_needed()
     done: list[ScenarioResult] = []
     for name in names:
@@ -135,17 +140,9 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
     length = settings.duration_s or settings.step_s
     tier = session.cluster.dataset.tier.name
     with _Keeper(session, Series(kind, (scenario.name,), tier, length, wanted, ())) as keeper:
-        for number, value in enumerate(wanted, start=1):
+        for value, step in _steps(session, scenario).items():
             if session.stopping():
                 break
-            step = Step(
-                label=_label(number, len(wanted), "" if of_users else value_words(kind, value)),
-                stem=step_stem(kind, scenario.name, value),
-                duration_s=length,
-                users=value if of_users else settings.users,
-                payload_bytes=None if of_users else value,
-                prepare=_fresh(session, scenario) if of_users else _sized(session, scenario, value),
-            )
             result = await run_scenario(session, scenario, step)
             if result is None:
                 break
@@ -156,6 +153,25 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
     if not of_users and dataset.seeded_bytes != dataset.usual_bytes and not session.stopping():
         session.phase(Phase.SEEDING, f"{value_words(kind, dataset.usual_bytes)} again")
         await dataset.reseed(dataset.usual_bytes)
+
+
+def _steps(session: Session, scenario: Scenario) -> dict[int, Step]:
+    """The steps of the series that the settings ask for, by their values; empty if they ask for none."""
+    settings = session.settings
+    of_users = bool(settings.user_steps)
+    kind = SeriesKind.USERS if of_users else SeriesKind.PAYLOAD
+    wanted = settings.user_steps or settings.payload_steps
+    return {
+        value: Step(
+            label=_label(number, len(wanted), "" if of_users else value_words(kind, value)),
+            stem=step_stem(kind, scenario.name, value),
+            duration_s=settings.duration_s or settings.step_s,
+            users=value if of_users else settings.users,
+            payload_bytes=None if of_users else value,
+            prepare=_fresh(session, scenario) if of_users else _sized(session, scenario, value),
+        )
+        for number, value in enumerate(wanted, start=1)
+    }
 
 
 def _fresh(session: Session, scenario: Scenario) -> Callable[[], Awaitable[None]] | None:
@@ -190,7 +206,13 @@ async def run_sweep(session: Session) -> None:
     refuse_writes(session.settings.read_only, SWEPT)
     session.begin_activity()
     step = Step("", "", SWEEP_S)
-    allow_connections(session, max(plan_for(session, by_name(name), step).users for name in SWEPT))
+    session.check_volume(command=SWEEP)
+    dataset, sizes = session.cluster.dataset, session.settings.entries
+    held = await session.cluster.count_entries() or 0
+    if not dataset.claimed and held > TOO_MANY * sizes[-1] and (await dataset.survey()).free == ():
+        raise EntriesInTheWayError(held, 0)
+    (await dataset.space()).check("the sweep", sizes[-1] - held, dataset.usual_bytes)
+    await preflight(session, [plan_for(session, by_name(name), step) for name in SWEPT] * len(sizes), scheduled=False)
     await session.seed_if_needed()
     if not session.stopping():
         try:
@@ -213,9 +235,6 @@ async def _sweep(session: Session) -> None:
     """
     settings = session.settings
     sizes = settings.entries
-    session.check_volume(command=SWEEP)
-    dataset = session.cluster.dataset
-    (await dataset.space()).check("the sweep", sizes[-1] - len(dataset.keys), dataset.usual_bytes)
     length = settings.duration_s or SWEEP_S
     tier = session.cluster.dataset.tier.name
     with _Keeper(session, Series(SeriesKind.ENTRIES, SWEPT, tier, length, sizes, ())) as keeper:

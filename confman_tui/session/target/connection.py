@@ -12,13 +12,12 @@ from dataclasses import replace
 from functools import partial
 
 from confman_tui.clients.addresses import is_loopback, parse_node
-from confman_tui.clients.api import KeyReadOnlyError
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
 from confman_tui.cluster.member_changes import limitations
-from confman_tui.cluster.states import ClusterView
+from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S, WatchPace
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
@@ -33,6 +32,8 @@ from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorWatch
 from confman_tui.session.monitors.incidents import IncidentTracker
 from confman_tui.session.monitors.read_check import ReadCheck, pace_of
+from confman_tui.session.target.connect_errors import check_access, refuse_unusable, why_no_leader
+from confman_tui.session.target.connection_limit import ConnectionLimit
 from confman_tui.session.target.dataset import Dataset
 from confman_tui.session.target.existing_data import ExistingData
 from confman_tui.session.target.finding import ClusterFound, secret_for
@@ -42,7 +43,6 @@ from confman_tui.settings.fault_kinds import HURTING, FaultKind
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.scenarios import Reads
 from confman_tui.settings.setting import WATCH
-from confman_tui.settings.tiers import BEGINNING
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.interface import System
 
@@ -130,6 +130,7 @@ class Connection:
         self._stop = stop
         self._clock = clock
         self._users_nodes: UsersNodes | None = None
+        self.connection_limit: ConnectionLimit | None = None
         host = parse_node(settings.host)
         self.entry = host if host in nodes else nodes[0]
         """The cluster's entry address."""
@@ -246,7 +247,7 @@ class Connection:
         self.watch.start()
         await self.monitor.wait_all_polled(FIRST_POLLS_S)
         await require_one_cluster(self.monitor, writing=self._settings.command != WATCH)
-        self.monitor.refuse_foreign()
+        await self._refuse_wrong_endpoints()
         if self.monitor.answering():
             for text in limitations(self.monitor.membership, discover=self._settings.discover):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
@@ -254,7 +255,20 @@ class Connection:
             return
         leader = await self.wait_for_leader(Phase.FINDING)
         if leader is not None:
-            await self.client.list_namespaces(leader)
+            # a reader may have no access to the benchmark's keys
+            if not self._settings.read_only or self.system is CONFMAN:
+                await self.client.list_namespaces(leader)
+            given = self._settings.max_connections
+            self.connection_limit = await ConnectionLimit.read(self.client, self.monitor.view.answering, given)
+
+    async def _refuse_wrong_endpoints(self) -> None:
+        """Raise ClusterError, with the cause, if an endpoint is something else or refuses the credentials."""
+        view = self.monitor.view
+        if self.demo is None and not self.found.assumed:
+            odd = [one.node for one in view.nodes if one.state is NodeState.NOT_CONFMAN]
+            await refuse_unusable(self._settings, odd, self.system)
+        self.monitor.refuse_foreign()
+        await check_access(self._settings, self.client, view)
 
     async def wait_for_leader(self, phase: Phase = Phase.WAITING) -> str | None:
         """The endpoint for writes; waits up to ``--wait`` for a leader and shows the progress. None after a stop.
@@ -275,7 +289,8 @@ class Connection:
                 monitor.refuse_foreign()
             waited = self._clock() - began
             if waited >= wait_s:
-                raise ClusterError(f"no leader within {wait_s:g} s: {monitor.describe()}")
+                more = await why_no_leader(self._settings, self.system, monitor.view) if phase is Phase.FINDING else ""
+                raise ClusterError(f"no leader within {wait_s:g} s: {monitor.describe()}{more}")
             if waited > PROGRESS_EVERY_S:
                 if not announced:
                     self._emit(PhaseChanged(phase, self._clock()))
@@ -300,10 +315,7 @@ class Connection:
             # The view may be some polls old, and name a leader that has just been restarted.
             if not self.monitor.view.leader_is_unlisted:
                 await self.client.check_leads(node)
-            try:
-                return await self.client.count_entries(node)
-            except KeyReadOnlyError:  # this user may see only the benchmark's keys
-                return await self.client.count_entries(node, BEGINNING)
+            return await self.dataset.count_keys(node)
 
         try:
             return await requests.do(count)

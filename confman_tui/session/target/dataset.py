@@ -12,6 +12,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from pathlib import Path
 
+from confman_tui.clients.api import KeyReadOnlyError
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
@@ -22,7 +23,8 @@ from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase, ProgressMade, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
-from confman_tui.settings.tiers import PROBE_NAMESPACE, SHARED_NAMESPACES, TIERS, is_of_tier, namespaces_of
+from confman_tui.settings.setting import CLEAN
+from confman_tui.settings.tiers import BEGINNING, PROBE_NAMESPACE, SHARED_NAMESPACES, TIERS, is_of_tier, namespaces_of
 from confman_tui.workloads.data import key_registry, removal, seeding
 from confman_tui.workloads.data.lease import STOPPED_WITHIN_S, Lease
 from confman_tui.workloads.data.removal import Survey
@@ -93,6 +95,8 @@ class Dataset:
         self._clock = clock
         self._lease: Lease | None = None
         self._leftovers: tuple[str, ...] = ()
+        self._other_keys: int | None = None
+        """Counted once, because that is expensive for a large cluster."""
         self.registry_files: tuple[str, ...] = ()
         self.before_removing: Callable[[], Awaitable[None]] | None = None
         """Called before entries that runs have written are removed."""
@@ -117,6 +121,20 @@ class Dataset:
                 return await Space.on(self._client, () if self.settings.no_metrics else self._monitor.view.answering)
         return Space()
 
+    async def count_keys(self, node: str) -> int:
+        """The number of keys on the cluster."""
+        if self._client.system.facts.has_namespaces:
+            with contextlib.suppress(KeyReadOnlyError):
+                return await self._client.count_entries(node)
+        if self._other_keys is None:
+            self._other_keys = await removal.count_other_keys(self._client, node)
+        return self._other_keys + await self._client.count_entries(node, BEGINNING)
+
+    @property
+    def claimed(self) -> bool:
+        """Whether the tier is reserved. Before that, nothing is written."""
+        return self._lease is not None
+
     async def claim(self) -> None:
         """Reserve the tier of this cluster; raises ClusterError that names its user if it is taken."""
         self._lease = await self._acquire(self.tier.name)
@@ -137,7 +155,10 @@ class Dataset:
             claimed_elsewhere: include tiers claimed by programs on other machines, which may or may not still run.
         """
         node = self._leader() or self._monitor.live()[0]
-        seen = await removal.survey(self._client, node, claimed_elsewhere=claimed_elsewhere)
+        seen = await removal.survey(
+            self._client, node, claimed_elsewhere=claimed_elsewhere, other_keys=self._other_keys
+        )
+        self._other_keys = seen.other_keys
         if (tier := self.settings.clean_tier) is not None:
             free = tuple(name for name in seen.free if is_of_tier(name, tier))
             seen = replace(seen, free=free, used=tuple(one for one in seen.used if one.tier == tier))
@@ -157,6 +178,10 @@ class Dataset:
 
     async def remove_leftovers(self) -> None:
         """Remove the free namespaces found by `survey`, except this program's own seeded data."""
+        if self.settings.command != CLEAN:
+            # The dashboard may have been open for hours: this or another program may use some of them by now.
+            announced = set(self._leftovers) - {self._lease.namespace if self._lease is not None else ""}
+            self._leftovers = tuple(sorted(announced.intersection((await self.survey(claimed_elsewhere=False)).free)))
         own = set(self.namespaces) if self.seeded else set()
         removed = tuple(name for name in self._leftovers if name not in own)
         await removal.remove(self._client, self._leader, removed, Progress(Phase.CLEANING, self._emit), self._stop)
@@ -210,6 +235,7 @@ class Dataset:
         await self._reset(self._stop)
 
     async def _reset(self, stop: asyncio.Event) -> None:
+        (await self.space()).check("restoring the seeded keys", len(self.keys), self.seeded_bytes)
         await self._before_removing()
         try:
             await seeding.reset_to_seeded(
@@ -270,7 +296,9 @@ class Dataset:
         Raises:
             ClusterError: the other tier is in use, or the cluster accepts no writes; the present tier stays as it is.
         """
-        if name != self.tier.name:
+        if not self.claimed:
+            self.settings, self.tier = replace(self.settings, tier=name), TIERS[name]
+        elif name != self.tier.name:
             # Before anything is removed, so that a refused claim changes nothing.
             try:
                 other = await unless_stopped(self._acquire(name), self._stop)

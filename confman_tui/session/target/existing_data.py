@@ -6,16 +6,18 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Sequence
 
+from confman_tui.clients.api import KeyReadOnlyError
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.session.events import Phase
+from confman_tui.session.events import Level, NoticeGiven, Phase
 from confman_tui.session.target.dataset import Dataset, Progress
 from confman_tui.settings.scenarios import by_name
+from confman_tui.systems import ETCD
 from confman_tui.workloads.data.removal import Survey
 
-MOST_KEYS = 1_000_000
-"""Most keys to choose from, which take some 200 MB."""
+MOST_KEYS = 100_000
+"""Most keys to choose from, shared equally among the namespaces. Listing more would strain the cluster."""
 
 
 class ExistingData(Dataset):
@@ -23,8 +25,15 @@ class ExistingData(Dataset):
 
     @property
     def namespaces(self) -> tuple[str, ...]:
-        """The named namespaces."""
-        return self.settings.namespaces
+        """The named namespaces. Only etcd has keys with a leading slash; Consul's own client drops it, too."""
+        names = self.settings.namespaces
+        return names if self._client.system is ETCD else tuple(name.lstrip("/") or "/" for name in names)
+
+    async def count_keys(self, node: str) -> int:
+        """The number of keys on the cluster or, for a user who may not count them, of those that are read."""
+        with contextlib.suppress(KeyReadOnlyError):
+            return await super().count_keys(node)
+        return len(self.keys)
 
     async def claim(self) -> None:
         """Does nothing: a reader need not keep others out."""
@@ -40,14 +49,14 @@ class ExistingData(Dataset):
         """Find the existing keys; after a stop they stay unknown.
 
         Raises:
-            ClusterError: a namespace has no entries, or there are more than a million.
+            ClusterError: a namespace has no entries.
         """
         keys: list[tuple[str, str]] = []
         progress = Progress(Phase.SEEDING, self._emit)
         with contextlib.suppress(StoppedError):
             for number, name in enumerate(self.namespaces):
                 progress(number, len(self.namespaces))
-                found = await unless_stopped(self._keys_of(name, MOST_KEYS - len(keys)), self._stop)
+                found = await unless_stopped(self._keys_of(name, MOST_KEYS // len(self.namespaces)), self._stop)
                 if not found:
                     raise ClusterError(f"--namespace {name}: the cluster has no keys in it")
                 keys += found
@@ -57,10 +66,12 @@ class ExistingData(Dataset):
     async def _keys_of(self, name: str, most: int) -> list[tuple[str, str]]:
         node = self._leader() or self._monitor.live()[0]
         found: list[tuple[str, str]] = []
-        async with contextlib.aclosing(self._client.each_entry(node, name)) as entries:
+        async with contextlib.aclosing(self._client.each_entry(node, name, values=False)) as entries:
             async for entry in entries:
                 if len(found) >= most:
-                    raise ClusterError(f"--namespace: more than {MOST_KEYS:,} keys; name fewer namespaces")
+                    text = f"--namespace {name}: only its first {most:,} keys are read"
+                    self._emit(NoticeGiven(Level.INFO, text, self._clock()))
+                    break
                 found.append((name, entry.key))
         return found
 

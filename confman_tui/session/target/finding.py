@@ -12,7 +12,8 @@ from confman_tui.clients.tls import TlsOptions, context_for, make_context
 from confman_tui.cluster.discovery import TIMEOUT_S, read_membership
 from confman_tui.cluster.membership import Membership
 from confman_tui.core import event_loop
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.session.target.connect_errors import refuse_unusable
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.values.numbers import size_words
@@ -97,7 +98,14 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
             await event_loop.in_daemon_thread(partial(check_resolves, node))
     known = SYSTEMS.get(settings.system, CONFMAN if demo else None)
     tls = context_for(nodes, TlsOptions.of(settings))
-    found = Found(known) if known is CONFMAN else await find_system(nodes, tls, (known,) if known else SYSTEMS.values())
+    try:
+        among = (known,) if known else SYSTEMS.values()
+        found = Found(known) if known is CONFMAN else await find_system(nodes, tls, among)
+    except ClusterError:
+        await refuse_unusable(settings, nodes, known)
+        raise
+    if found is None and not demo:
+        await refuse_unusable(settings, nodes, known)
     system = found.system if found is not None else known or CONFMAN
     facts = system.facts
     if settings.user and facts.takes_key:

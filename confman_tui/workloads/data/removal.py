@@ -48,6 +48,8 @@ class Survey:
     """This program's namespaces without a known user, sorted by name."""
     used: tuple[UsedTier, ...]
     """Tiers in use by others. Namespaces of tiers claimed from another machine may also be in ``free``."""
+    other_keys: int | None = None
+    """The number of other programs' keys, where they were counted."""
 
 
 async def leftovers(client: ConfmanClient, node: str, *, claimed_elsewhere: bool = True) -> tuple[str, ...]:
@@ -55,7 +57,9 @@ async def leftovers(client: ConfmanClient, node: str, *, claimed_elsewhere: bool
     return (await survey(client, node, claimed_elsewhere=claimed_elsewhere)).free
 
 
-async def survey(client: ConfmanClient, node: str, *, claimed_elsewhere: bool = True) -> Survey:
+async def survey(
+    client: ConfmanClient, node: str, *, claimed_elsewhere: bool = True, other_keys: int | None = None
+) -> Survey:
     """Find this program's data on the cluster, and who uses it.
 
     Namespaces used by this process count as free. ``bench-probe`` and ``bench-registers`` count as soon as they have an
@@ -66,6 +70,7 @@ async def survey(client: ConfmanClient, node: str, *, claimed_elsewhere: bool = 
         node: any node.
         claimed_elsewhere: whether to include tiers claimed by a program on another machine. Whether that still runs
             can't be checked here, so the user must decide.
+        other_keys: see `Survey`; None: count them.
     """
     paths = {namespace.path for namespace in await client.list_namespaces(node)}
     found = {path for path in paths if is_ours(path)}
@@ -81,20 +86,21 @@ async def survey(client: ConfmanClient, node: str, *, claimed_elsewhere: bool = 
         used.append(UsedTier(tier, owner, tuple(sorted(found & of_tier))))
         if owner.here or not claimed_elsewhere:
             free -= {*of_tier, *SHARED_NAMESPACES}
-    return Survey(await _held_by_others(client, node, len(paths - found)), tuple(sorted(free)), tuple(used))
-
-
-async def _held_by_others(client: ConfmanClient, node: str, namespaces: int) -> str:
-    """See `Survey.others`."""
     if client.system.facts.has_namespaces:
-        count, unit = namespaces, "namespace"
+        count, unit = len(paths - found), "namespace"
     else:
-        try:
-            count = await client.count_entries(node) - await client.count_entries(node, BEGINNING)
-        except KeyReadOnlyError:
-            return ""  # this user may see only the benchmark's keys
-        unit = "key"
-    return f"{count:,} {unit}{'s' if count != 1 else ''}" if count else ""
+        other_keys = await count_other_keys(client, node) if other_keys is None else other_keys
+        count, unit = other_keys, "key"
+    others = f"{count:,} {unit}{'s' if count != 1 else ''}" if count else ""
+    return Survey(others, tuple(sorted(free)), tuple(used), other_keys)
+
+
+async def count_other_keys(client: ConfmanClient, node: str) -> int:
+    """The number of other programs' keys that this user may see. The node walks all its keys for it."""
+    try:
+        return max(0, await client.count_entries(node) - await client.count_entries(node, BEGINNING))
+    except KeyReadOnlyError:
+        return 0
 
 
 async def remove(
@@ -200,7 +206,7 @@ async def remove_keys(
 
 async def _doomed_keys(client: ConfmanClient, node: str, namespace: str, doomed: Callable[[str], bool]) -> list[str]:
     keys: list[str] = []
-    async with contextlib.aclosing(client.each_entry(node, namespace)) as entries:
+    async with contextlib.aclosing(client.each_entry(node, namespace, values=False)) as entries:
         async for entry in entries:
             if doomed(entry.key):
                 keys.append(entry.key)

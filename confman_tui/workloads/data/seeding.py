@@ -112,7 +112,7 @@ async def _write(
         await requests.do(lambda leader: client.put_entries(leader, entries))
         note(some)
 
-    small = size * value_bytes <= _SMALL_BYTES
+    small = size * value_bytes <= _SMALL_BYTES and not client.system.facts.connection_limit
     await requests.each(range(0, len(keys), size), write, SMALL_AT_ONCE if small else client.concurrency)
 
 

@@ -30,16 +30,21 @@ class Space:
 
     def holds(self, entries: float, value_bytes: int) -> bool:
         """Whether this many new entries fit."""
-        return self.left is None or _size(entries, value_bytes) <= self.left
+        return self.left is None or stored_bytes(entries, value_bytes) <= self.left
 
     def check(self, what: str, entries: float, value_bytes: int) -> None:
         """Raise UsageError unless they fit; ``what`` writes them."""
-        if not self.holds(entries, value_bytes):
+        self.check_bytes(what, stored_bytes(entries, value_bytes))
+
+    def check_bytes(self, what: str, size: int) -> None:
+        """Raise UsageError unless this many bytes fit."""
+        if self.left is not None and size > self.left:
             raise UsageError(
-                f"{what} would take up to {size_words(_size(entries, value_bytes))} on each node, and "
+                f"{what} would take up to {size_words(size)} on each node, and "
                 f"{size_words(self.left or 0)} of the cluster's quota is left: write less, or compact its history"
             )
 
 
-def _size(entries: float, value_bytes: int) -> int:
+def stored_bytes(entries: float, value_bytes: int) -> int:
+    """An upper estimate of what this many writes add to a node's database."""
     return round(entries * (value_bytes + _ENTRY_BYTES + min(value_bytes, _UNUSED_BYTES)))

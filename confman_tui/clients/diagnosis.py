@@ -1,0 +1,182 @@
+"""Finds out what is behind an endpoint that can't be used, and what to do about it.
+
+Only that endpoint is asked, and no password or token is sent. The requests bypass the HTTP client, because the
+response may be TLS, HTTP/2 or nothing at all.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import re
+import ssl
+from typing import NamedTuple
+
+from confman_tui.clients.addresses import host_of, port_of
+from confman_tui.clients.bounds import METRICS_BYTES
+from confman_tui.clients.http_failures import plain
+from confman_tui.clients.tls import TlsOptions, make_context, wants_certificate
+from confman_tui.systems import ETCD, SYSTEMS
+from confman_tui.systems.interface import Request, StatusError, System
+
+TIMEOUT_S = 1.0
+"""For each request."""
+_HTTP2_SETTINGS = re.compile(rb"\x00\x00.\x04\x00{5}", re.DOTALL)
+_CONSUL_PORTS = {8300: "server RPC", 8301: "LAN gossip", 8302: "WAN gossip", 8600: "DNS"}
+_CONNECTION_LIMIT = "this address has used up Consul's limit of connections (http_max_conns_per_client)"
+
+
+class Diagnosis(NamedTuple):
+    """What an endpoint is."""
+
+    text: str
+    """A sentence that begins with the endpoint."""
+    permanent: bool = True
+    """Whether waiting can't help."""
+
+
+class _Response(NamedTuple):
+    status: int
+    """0: it is not HTTP/1, and ``body`` has all that came."""
+    body: bytes
+
+
+async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = None) -> Diagnosis | None:
+    """Why an endpoint gives no status; None if nothing can be added to the original error.
+
+    Args:
+        node: base URL.
+        tls: the context with which it failed.
+        expected: the system that it was taken for.
+    """
+    context = tls if node.startswith("https:") else None
+    address = node.partition("://")[2]
+    try:
+        version = await _send(node, context, Request("GET", "/version"))
+        if context is None and version.status in (0, 400) and await _speaks_tls(node):
+            return Diagnosis(f"{node} expects TLS: use https://{address}, with --cacert FILE if it has its own CA")
+        if version.status:
+            return await _of_http(node, context, version, expected)
+        if _HTTP2_SETTINGS.match(version.body):
+            return Diagnosis(
+                f"{node} serves only gRPC, without a JSON gateway: for etcd, use --protocol grpc or the address in "
+                "its --listen-client-http-urls; for Consul, its HTTP port (8500 by default)"
+            )
+        if version.body:
+            return None
+        if context is not None and (await _send(node, None, Request("GET", "/version"))).status in (200, 404):
+            return Diagnosis(f"{node} serves plain HTTP, not TLS: use http://{address}")
+    except TimeoutError:
+        return _of_port(node)
+    except OSError:
+        return None
+    return _of_port(node) or Diagnosis(
+        f"{node} closes connections without a response: it is not a client port, or {_CONNECTION_LIMIT}", False
+    )
+
+
+async def etcd_leadership(node: str, tls: ssl.SSLContext) -> str:
+    """What an etcd member's metrics, which need no login, say about the leader; empty if they can't be read."""
+    with contextlib.suppress(OSError):
+        _, text = await _send(node, tls if node.startswith("https:") else None, Request("GET", ETCD.metrics.path))
+        for line, words in (
+            (b"\netcd_server_is_leader 1", "is the leader"),
+            (b"\netcd_server_has_leader 1", "follows a leader"),
+            (b"\netcd_server_has_leader 0", "has no leader, and a login needs one"),
+        ):
+            if line in text:
+                return words
+    return ""
+
+
+def _of_port(node: str) -> Diagnosis | None:
+    if (purpose := _CONSUL_PORTS.get(port_of(node))) is None:
+        return None
+    return Diagnosis(f"{node} does not serve HTTP; Consul uses that port for {purpose}, and 8500 for its API")
+
+
+async def _of_http(
+    node: str, context: ssl.SSLContext | None, version: _Response, expected: System | None
+) -> Diagnosis | None:
+    if version.status == 429 and b"concurrent connections" in version.body:
+        return Diagnosis(f"{node} responds with 429: {_CONNECTION_LIMIT}")
+    responses = {}
+    for system in SYSTEMS.values():
+        response = responses[system] = await _send(node, context, system.status_request)
+        if _is_status(system, response):
+            if expected in (None, system):
+                return None
+            assert expected is not None
+            return Diagnosis(f"{node} is {system.facts.title}, not {expected.facts.title}: check --system and --nodes")
+    if found := re.search(rb'"etcdserver":\s*"([\w.+-]{1,30})"', version.body):
+        return await _of_etcd(node, context, f"etcd {found[1].decode()}", responses[ETCD])
+    if b"\netcd_server_has_leader " in (await _send(node, context, Request("GET", ETCD.metrics.path))).body:
+        return Diagnosis(f"{node} is the metrics port of an etcd: use its client port (2379 by default)")
+    leader = await _send(node, context, Request("GET", "/v1/status/leader"))
+    if leader.status == 200 and re.fullmatch(rb'"(\S+:\d+)?"\s*', leader.body):
+        said = _said(responses[SYSTEMS["consul"]])
+        return Diagnosis(f"{node} is Consul, but GET /v1/agent/self, which tells its role, returns {said}")
+    return None
+
+
+async def _of_etcd(node: str, context: ssl.SSLContext | None, etcd: str, status: _Response) -> Diagnosis:
+    if (await _send(node, context, Request("GET", "/raft/probing"))).status == 200:
+        return Diagnosis(f"{node} is the peer port of {etcd}: use its client port (2379 by default)")
+    if re.match(r"etcd (2|3\.[0-3])\.", etcd):
+        return Diagnosis(f"{node} is {etcd}; the oldest supported version is 3.4")
+    if status.status == 404:
+        return Diagnosis(
+            f"{node} is {etcd} with its JSON gateway turned off: use --protocol grpc, or set enable-grpc-gateway"
+        )
+    failing = f"{node} is {etcd}, but its JSON gateway returns {_said(status)}"
+    if context is not None and b"connection error" in status.body:
+        return Diagnosis(f"{failing}: use --protocol grpc, or allow client authentication in the server's certificate")
+    return Diagnosis(failing, False)
+
+
+def _said(response: _Response) -> str:
+    return f"{response.status} {plain(response.body.decode('utf-8', 'replace'), 160)}".strip()
+
+
+def _is_status(system: System, response: _Response) -> bool:
+    try:
+        system.status(*response)
+    except StatusError as error:
+        return not error.foreign
+    return True
+
+
+async def _speaks_tls(node: str) -> bool:
+    """Whether a TLS handshake is answered. Nothing is sent over it, so the certificate need not be checked."""
+    try:
+        async with asyncio.timeout(TIMEOUT_S):
+            context = make_context(TlsOptions(insecure=True))
+            _, writer = await asyncio.open_connection(host_of(node), port_of(node), ssl=context)
+    except OSError as error:
+        return isinstance(error, ssl.SSLError) and "ALERT" in (error.reason or "")
+    writer.transport.abort()
+    return True
+
+
+async def _send(node: str, context: ssl.SSLContext | None, request: Request) -> _Response:
+    """One request on its own connection. Raises OSError: refused, timed out, or a certificate was not accepted."""
+    body, received = request.body or b"", bytearray()
+    # HTTP/1.0, so that the response is not chunked and ends with the connection
+    head = f"{request.method} {request.path} HTTP/1.0\r\nHost: {node.partition('://')[2]}\r\n"
+    try:
+        async with asyncio.timeout(TIMEOUT_S):
+            reader, writer = await asyncio.open_connection(host_of(node), port_of(node), ssl=context)
+            try:
+                writer.write(f"{head}Content-Length: {len(body)}\r\n\r\n".encode() + body)
+                while len(received) < METRICS_BYTES and (data := await reader.read(64 * 1024)):
+                    received += data
+            finally:
+                writer.transport.abort()
+    except ssl.SSLError as error:
+        if isinstance(error, ssl.SSLCertVerificationError) or wants_certificate(error):
+            raise
+    except (ConnectionResetError, BrokenPipeError):
+        pass
+    status = re.match(rb"HTTP/1\.[01] (\d{3})", received)
+    data = bytes(received)
+    return _Response(int(status[1]), data.partition(b"\r\n\r\n")[2]) if status else _Response(0, data)

@@ -1,0 +1,90 @@
+"""Keeps a run below a node's limit of connections per client address.
+
+A node that has reached the limit turns away every other program on this machine, too. A request that we gave up still
+counts until the node has finished it, so each user can occupy several connections while the leader is silent.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Sequence
+from dataclasses import dataclass
+from math import ceil
+
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.load.run_model import RunPlan
+from confman_tui.settings.scenarios import Reads
+
+RESERVED = 30
+"""For polls, seeding, verification and other programs."""
+RESERVED_IN_STALL = 80
+"""The same with probe writes that hang."""
+STALL_S = 24.0
+"""How long requests hang behind a paused leader, with Consul's default timing."""
+ASK_WITHIN_S = 2.0
+
+
+@dataclass(frozen=True, slots=True)
+class ConnectionLimit:
+    """The lowest limit among the nodes."""
+
+    connections: int
+    setting: str
+    """The name of the server's setting."""
+
+    @classmethod
+    async def read(cls, client: ConfmanClient, nodes: Sequence[str], given: int | None) -> ConnectionLimit | None:
+        """The limit of ``--max-connections``, or else the one that the nodes report; None if there is none."""
+        if given is not None:
+            return cls(given, "--max-connections")
+        setting = client.system.facts.connection_limit_setting
+        limits: list[int] = []
+
+        async def ask(node: str) -> None:
+            with contextlib.suppress(ClusterError, TimeoutError):
+                async with asyncio.timeout(ASK_WITHIN_S):
+                    if (limit := (await client.status(node)).connection_limit) is not None:
+                        limits.append(limit)
+
+        if setting:
+            await asyncio.gather(*map(ask, nodes))
+        lowest = min(filter(None, limits or [client.system.facts.connection_limit]), default=0)
+        return cls(lowest, setting) if lowest else None
+
+    def __str__(self) -> str:
+        return f"{self.connections} connections from one address ({self.setting})"
+
+    def safe_users(self, request_timeout_s: float) -> int:
+        """How many users can send to one node, even through a stall."""
+        return max(1, max(self.connections - RESERVED_IN_STALL, 30) // ceil(STALL_S / request_timeout_s))
+
+    def check(self, plan: RunPlan, nodes: int, *, stalls: bool) -> str:
+        """A warning if an unplanned stall would exceed the limit; empty otherwise.
+
+        Args:
+            plan: the run.
+            nodes: how many get load.
+            stalls: whether the run will pause or isolate a node.
+
+        Raises:
+            UsageError: the run would exceed it.
+        """
+        # Users of a node that fails move to the others.
+        shared_by = max(1, nodes - 1) if _one_node_per_user(plan) else 1
+        safe = shared_by * self.safe_users(plan.request_timeout_s)
+        most = safe if stalls else shared_by * max(1, self.connections - RESERVED)
+        if plan.users > most:
+            raise UsageError(
+                f"{plan.users:,} users would exceed a node's limit of {self}{' during the fault' * stalls} and lock "
+                f"out other clients on this machine: use at most {most:,}, or raise the limit"
+            )
+        if plan.users > safe:
+            return f"if the leader stalls, more than {safe:,} users can exceed a node's limit of {self}"
+        return ""
+
+
+def _one_node_per_user(plan: RunPlan) -> bool:
+    routes = [plan.writes_to] * (plan.write_share > 0) + [plan.reads] * (plan.write_share < 1)
+    return all(route is Reads.ALL for route in routes)
