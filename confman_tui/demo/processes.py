@@ -19,6 +19,7 @@ from typing import Literal, Self
 from urllib.parse import urlsplit
 
 from confman_tui.clients.addresses import MAX_NODES
+from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.demo import disk
@@ -28,6 +29,7 @@ from confman_tui.demo.disk import DamagedError
 from confman_tui.demo.ending import LOG, way_on, why_ended, word_for
 from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_PORT_TAKEN
 from confman_tui.faults.control import EndedNode, FaultRefusedError
+from confman_tui.faults.shutdown import shutdown_of
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import StatusError, System
 
@@ -45,7 +47,7 @@ class Node:
     impaired: bool = False
     """Its links are up, but impaired."""
     killed: bool = False
-    """Killed by this program."""
+    """Killed or stopped by this program."""
     end_reported: bool = False
     """Whether it was reported that the node ended by itself."""
 
@@ -277,6 +279,14 @@ class Processes:
             self._find(node).killed = True
             process.kill()
             process.end(0.0)
+
+    def terminate(self, node: str) -> FaultCommand:
+        """SIGTERM."""
+        with self._lock:
+            process = self._running(node)
+            self._find(node).killed = True
+            process.send_signal(signal.SIGTERM)
+            return shutdown_of(process.pid, lambda: process.poll() is None)
 
     def pause(self, node: str) -> None:
         """SIGSTOP."""

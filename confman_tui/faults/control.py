@@ -24,6 +24,9 @@ class NodeControl(Protocol):
     def kill(self, node: str) -> FaultCommand | None:
         """SIGKILL."""
 
+    def terminate(self, node: str) -> FaultCommand:
+        """SIGTERM, for `FaultKind.STOP`."""
+
     def pause(self, node: str) -> FaultCommand | None:
         """SIGSTOP."""
 
@@ -49,7 +52,7 @@ class NodeControl(Protocol):
         """Restore its Raft links, and end all their impairments."""
 
     def restart(self, node: str) -> FaultCommand | None:
-        """Start a killed node again, with its data."""
+        """Start a killed or stopped node again, with its data."""
 
     def describe(self, node: str, kind: str) -> str:
         """The target of this fault, for the user to confirm: pid and command line, or the command that would be

@@ -129,6 +129,8 @@ class FaultInjector:
             elif kind is FaultKind.LOSE:
                 amount = USUAL_LOSS if amount is None else amount
                 command = self._control.lose(node, amount)
+            elif kind is FaultKind.STOP:
+                command = self._control.terminate(node)
             else:
                 do: Callable[[str], FaultCommand | None] = getattr(self._control, kind)
                 command = do(node)

@@ -60,6 +60,8 @@ class Listener:
     """psutil's creation time; with the pid it names a process for good."""
     command: str
     """For display; see `shown_command`."""
+    arguments: tuple[str, ...] = ()
+    """The whole command line, with `hidden_secrets`."""
 
     def send(self, number: signal.Signals) -> bool:
         """Sends a signal if this same process still runs; False if it is gone."""
@@ -71,7 +73,7 @@ class Listener:
                     handle = os.pidfd_open(self.pid)
                     opened.callback(os.close, handle)
                     send = partial(signal.pidfd_send_signal, handle)
-                if not self._alive():
+                if not self.alive():
                     return False
                 send(number)
         except ProcessLookupError:
@@ -80,7 +82,8 @@ class Listener:
             raise FaultRefusedError(f"the system does not allow a signal to pid {self.pid}") from error
         return True
 
-    def _alive(self) -> bool:
+    def alive(self) -> bool:
+        """Whether this same process still runs."""
         with suppress(psutil.Error):
             process = psutil.Process(self.pid)
             return abs(process.create_time() - self.created) < 0.02 and process.status() != psutil.STATUS_ZOMBIE
@@ -180,7 +183,8 @@ def _checked(pid: int, port: int) -> Listener:
             raise FaultRefusedError(f"this program itself listens on port {port}")
         if pid in {parent.pid for parent in psutil.Process().parents()} or pid == 1:
             raise FaultRefusedError(f"this program was started by the process that listens on port {port} (pid {pid})")
-        return Listener(pid, process.create_time(), shown_command(process.cmdline() or [process.name()]))
+        arguments = process.cmdline() or [process.name()]
+        return Listener(pid, process.create_time(), shown_command(arguments), tuple(hidden_secrets(arguments)))
     except psutil.NoSuchProcess as error:
         raise FaultRefusedError(f"the process that listened on port {port} has just ended") from error
     except psutil.AccessDenied as error:

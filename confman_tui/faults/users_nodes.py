@@ -16,17 +16,20 @@ from threading import RLock
 from time import monotonic
 
 from confman_tui.clients.addresses import host_of, port_of
+from confman_tui.clients.http_failures import plain
 from confman_tui.cluster.elections import FaultCommand
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import FaultRefusedError, WithoutLinks
 from confman_tui.faults.guard import Guard, StillStands, Task, Undo
 from confman_tui.faults.local_process import Listener, accepts, find_listener, hidden_secrets
+from confman_tui.faults.shutdown import shutdown_of
 from confman_tui.settings.fault_kinds import FaultKind
 from confman_tui.settings.fault_means import UNDOING, FaultMeans, Target
 
 PREPARED_S = 3.0
 """How long a process that was found counts as the one that listens on its port, in seconds."""
 _NOTED_WITHIN_S = 10.0
+_LONGEST_LINE = 2000
 BY_SIGNALS = FaultMeans(signals=True)
 """Without any command."""
 _ENDS = {undoing: lasting for lasting, undoing in UNDOING.items()} | {FaultKind.KILL: FaultKind.PAUSE}
@@ -47,6 +50,7 @@ class UsersNodes(WithoutLinks):
         log_folder: Path | None = None,
         name_of: Callable[[str], str] = host_of,
         clock: Clock = now,
+        member_of: Callable[[str], str] = lambda node: "",
     ) -> None:
         """
         Args:
@@ -55,12 +59,17 @@ class UsersNodes(WithoutLinks):
             log_folder: where the output of restarted nodes goes, ``node-{port}.log`` each; None: nowhere.
             name_of: what a node calls itself.
             clock: stamps the ends of commands.
+            member_of: a node's name in the member list; empty while it is not in there.
         """
         self._nodes = tuple(nodes)
         self._means = means
         self._log_folder = log_folder
         self._name_of = name_of
         self._clock = clock
+        self._member_of = member_of
+        self._members: dict[str, str] = {}
+        """The last known names: Consul removes a dead server from its list, and we still have to restart it."""
+        self._ended: dict[str, Listener] = {}
         self._shown: dict[str, Listener] = {}
         self._prepared: dict[str, tuple[float, Listener]] = {}
         """Since when."""
@@ -71,9 +80,11 @@ class UsersNodes(WithoutLinks):
 
     def describe(self, node: str, kind: str = FaultKind.KILL) -> str:
         """The command, or pid and command line of the process. From now on, only this process may be signalled
-        there."""
+        there. For a restart without a command, the command line of the process that was ended."""
         if kind in self._means.commands:
             return self._line(FaultKind(kind), node)
+        if kind == FaultKind.RESTART:
+            return plain(shlex.join(self._ended[node].arguments), _LONGEST_LINE) if node in self._ended else ""
         with self._lock:
             self._shown[node] = found = self._paused.get(node) or find_listener(node)
             return f"pid {found.pid}: {found.command}"
@@ -94,9 +105,20 @@ class UsersNodes(WithoutLinks):
             if not found.send(signal.SIGKILL):
                 raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be killed")
             self._shown.pop(node, None)
+            self._ended[node] = found
             if node in self._paused:
                 self._forget(node)
             return None
+
+    def terminate(self, node: str) -> FaultCommand:
+        """SIGTERM."""
+        if FaultKind.STOP in self._means.commands:
+            return self._run(FaultKind.STOP, node)
+        with self._lock:
+            found = self._ended[node] = self._target(node)
+            if not found.send(signal.SIGTERM):
+                raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be stopped")
+            return shutdown_of(found.pid, found.alive, self._clock)
 
     def pause(self, node: str) -> FaultCommand | None:
         """SIGSTOP."""
@@ -141,7 +163,7 @@ class UsersNodes(WithoutLinks):
 
     def restart(self, node: str) -> FaultCommand:
         """Start it again; it outlives this program."""
-        if FaultKind.KILL not in self._means.commands and accepts(node):
+        if node in self._ended and accepts(node):
             raise FaultRefusedError(f"nothing was started: a process listens on port {port_of(node)} already")
         return self._run(FaultKind.RESTART, node)
 
@@ -181,7 +203,8 @@ class UsersNodes(WithoutLinks):
     def _words(self, kind: FaultKind, node: str) -> tuple[str, ...]:
         if why := self._means.why_not(kind):
             raise FaultRefusedError(why)
-        target = Target(host_of(node), port_of(node), self._nodes.index(node) + 1, self._name_of(node))
+        member = self._members[node] = self._member_of(node) or self._members.get(node, "")
+        target = Target(host_of(node), port_of(node), self._nodes.index(node) + 1, self._name_of(node), member)
         try:
             return self._means.words(kind, target)
         except ValueError as error:

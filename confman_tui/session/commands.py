@@ -87,8 +87,8 @@ class SessionCommands(Protocol):
         """Resume, heal or restart every node that this program paused, isolated or killed, and demo nodes that ended by
         themselves."""
 
-    def drill(self, kind: FaultKind, rounds: int) -> None:
-        """Start the election drill, which causes the fault ``kind`` on the leader ``rounds`` times."""
+    def drill(self, kind: str, rounds: int) -> None:
+        """Start a drill with these values of ``--fault`` and ``--rounds``."""
 
     def quit(self) -> None:
         """Stop everything, clean up, end the demo cluster; ``PhaseChanged(CLOSED)`` is the end."""

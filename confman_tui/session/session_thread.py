@@ -129,7 +129,7 @@ class SessionThread:
         """See `SessionCommands.run_scenarios`."""
         self._post(Activities.run, tuple(names))
 
-    def drill(self, kind: FaultKind, rounds: int) -> None:
+    def drill(self, kind: str, rounds: int) -> None:
         """See `SessionCommands.drill`."""
 
         def work(session: Session) -> Coroutine[Any, Any, object]:

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.fault_kinds import ROLLING_RESTART
 from confman_tui.settings.fault_means import FLAGS, UNDOING, FaultMeans
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
@@ -258,8 +258,10 @@ def _check_flags_that_need_another(draft: Draft) -> None:
     for kind, undoing in UNDOING.items():
         if kind in means.commands and undoing not in means.commands:
             raise UsageError(f"--{kind}-cmd needs --{undoing}-cmd, which is run at the end, whatever happens")
-    if draft.command == DRILL and (why := means.why_not(FaultKind(values["fault"]))):
+    if draft.command == DRILL and (why := means.why_no_drill(values["fault"])):
         raise UsageError(f"--fault {values['fault']}: {why}; --demo makes a cluster of its own")
+    if values["fault"] == ROLLING_RESTART:
+        _refuse(draft, ["rounds"], "{flag} does not apply to a rolling restart, which has one round per member")
     if not (values["allow_faults"] or means.elsewhere):
         _refuse(draft, ["restart-cmd"], "{flag} needs --allow-faults")
 

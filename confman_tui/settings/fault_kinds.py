@@ -10,6 +10,8 @@ class FaultKind(StrEnum):
 
     KILL = "kill"
     """SIGKILL."""
+    STOP = "stop"
+    """SIGTERM: a graceful shutdown."""
     PAUSE = "pause"
     """SIGSTOP."""
     RESUME = "resume"
@@ -19,7 +21,7 @@ class FaultKind(StrEnum):
     HEAL = "heal"
     """Its Raft links are restored."""
     RESTART = "restart"
-    """Started again after a kill."""
+    """Started again after a kill or a stop."""
     MUTE = "mute"
     """Its messages to other nodes are lost, theirs arrive; its HTTP stays up (demo cluster only)."""
     DEAFEN = "deafen"
@@ -32,6 +34,7 @@ class FaultKind(StrEnum):
 
 DONE = {
     FaultKind.KILL: "killed",
+    FaultKind.STOP: "stopped",
     FaultKind.PAUSE: "paused",
     FaultKind.RESUME: "resumed",
     FaultKind.ISOLATE: "isolated",
@@ -43,12 +46,15 @@ DONE = {
     FaultKind.LOSE: "losing messages",
 }
 """What a node is after each."""
-USUAL = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE)
+ROLLING_RESTART = "rolling-restart"
+"""The value of ``--fault`` for a drill that stops and restarts each member in turn."""
+ENDS_PROCESS = (FaultKind.KILL, FaultKind.STOP)
+USUAL = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.STOP)
 """Kinds offered in dialogs; the others are only available by name (``--fault``, ``--faults``)."""
 ONE_WAY = (FaultKind.MUTE, FaultKind.DEAFEN)
 WORSE_LINKS = (FaultKind.SLOW, FaultKind.LOSE)
 """Kinds with an amount. They impair a node but don't take it away."""
-AWAY = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, *ONE_WAY)
+AWAY = (*USUAL, *ONE_WAY)
 """Kinds that separate a node from the others."""
 CUT_OFF = (FaultKind.ISOLATE, *ONE_WAY)
 """Kinds that separate a node but leave its process and its HTTP alone."""
@@ -56,14 +62,21 @@ HURTING = (*AWAY, *WORSE_LINKS)
 """All faults, without the kinds that undo them."""
 LINKS = (*CUT_OFF, *WORSE_LINKS)
 """Faults of Raft links."""
-UNDONE_BY = {FaultKind.KILL: FaultKind.RESTART, FaultKind.PAUSE: FaultKind.RESUME} | dict.fromkeys(
-    LINKS, FaultKind.HEAL
-)
+UNDONE_BY = {
+    **dict.fromkeys(ENDS_PROCESS, FaultKind.RESTART),
+    FaultKind.PAUSE: FaultKind.RESUME,
+    **dict.fromkeys(LINKS, FaultKind.HEAL),
+}
 """What undoes each fault."""
 USUAL_DELAY_S = 0.2
 """Default delay of messages (``slow``), in seconds."""
 USUAL_LOSS = 0.2
 """Default share of lost messages (``lose``)."""
+
+
+def drill_kind(fault: str) -> FaultKind:
+    """The fault in each round of a drill with this ``--fault``."""
+    return FaultKind.STOP if fault == ROLLING_RESTART else FaultKind(fault)
 
 
 def amount_words(kind: FaultKind, amount: float | None) -> str:

@@ -13,18 +13,18 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from confman_tui.settings.fault_kinds import LINKS, FaultKind
+from confman_tui.settings.fault_kinds import LINKS, ROLLING_RESTART, FaultKind, drill_kind
 from confman_tui.settings.values import text
 from confman_tui.systems import ETCD
 
-SIGNALS: Final = {FaultKind.KILL: "KILL", FaultKind.PAUSE: "STOP", FaultKind.RESUME: "CONT"}
+SIGNALS: Final = {FaultKind.KILL: "KILL", FaultKind.STOP: "TERM", FaultKind.PAUSE: "STOP", FaultKind.RESUME: "CONT"}
 """What ``{signal}`` stands for."""
-COMMANDED: Final = tuple(FaultKind(word) for word in ("kill", "restart", "pause", "resume", "isolate", "heal"))
+COMMANDED: Final = tuple(map(FaultKind, ("kill", "restart", "pause", "resume", "isolate", "heal", "stop")))
 """What can have a command."""
 FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in COMMANDED))
 UNDOING: Final = {FaultKind.PAUSE: FaultKind.RESUME, FaultKind.ISOLATE: FaultKind.HEAL}
 """What would last when the program ends, and what undoes it."""
-_WHICH: Final = ("host", "port", "number", "index", "name")
+_WHICH: Final = ("host", "port", "number", "index", "name", "member")
 _PLACE: Final = re.compile(rf"(?<!\$)\{{({'|'.join(_WHICH)}|signal|fault)\}}")
 _NAME: Final = re.compile(r"(?a)[A-Za-z0-9][A-Za-z0-9._-]{0,252}")
 
@@ -47,7 +47,7 @@ def fault_command(value: str) -> str:
     command = node_command(value)
     if not {"signal", "fault"}.intersection(_PLACE.findall(command)):
         raise ValueError(
-            "must say what is done: {signal} stands for KILL, STOP or CONT, {fault} for kill, restart, pause and so on"
+            "must say what is done: {signal} stands for KILL, TERM, STOP or CONT, {fault} for kill, restart and so on"
         )
     return command
 
@@ -62,7 +62,9 @@ class Target:
     number: int
     """From 1, in the order of ``--nodes``."""
     name: str
-    """What the node calls itself."""
+    """What the node calls itself; on etcd, its numeric ID."""
+    member: str = ""
+    """Its name in the cluster's member list; empty if that is not known."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,10 +110,14 @@ class FaultMeans:
             own = " or with --isolate-cmd and --heal-cmd" if kind in COMMANDED else ""
             return f"Raft links can be touched on the demo cluster only (--demo){own}"
         if kind is FaultKind.RESTART:
-            return "no --restart-cmd says how to start a killed node again"
+            return "no --restart-cmd says how to start a node again"
         if self.elsewhere:
             return f"no --{kind}-cmd says how to {kind} a node"
         return "a cluster that is not the demo's needs --allow-faults (for nodes on this machine) or --fault-cmd"
+
+    def why_no_drill(self, fault: str) -> str:
+        """The same for a drill with this ``--fault``."""
+        return self.why_not(drill_kind(fault)) or (self.why_not(FaultKind.RESTART) if fault == ROLLING_RESTART else "")
 
     def words(self, kind: FaultKind, target: Target) -> tuple[str, ...]:
         """The command line that does this to a node.
@@ -122,9 +128,12 @@ class FaultMeans:
         signal = SIGNALS.get(kind, "")
         meant = {"signal": signal, "fault": str(kind), "index": str(target.number - 1)}
         meant |= {"host": target.host, "port": str(target.port), "number": str(target.number)}
-        if "name" in _PLACE.findall(self.commands[kind]):
-            # The name is the node's own text, and a command may pass it on to a shell elsewhere, as ssh does.
-            if not _NAME.fullmatch(target.name):
-                raise ValueError("has a name with characters other than letters, digits, dots, hyphens and underscores")
-            meant["name"] = target.name
+        used = _PLACE.findall(self.commands[kind])
+        if "member" in used and not target.member:
+            raise ValueError("has no known member name, so {member} can't be used: take {host} or {number}")
+        names = {"name": target.name, "member": target.member}
+        # Names are the server's text, and a command may pass them on to a shell elsewhere, as ssh does.
+        if any(place in used and not _NAME.fullmatch(name) for place, name in names.items()):
+            raise ValueError("has a name with characters other than letters, digits, dots, hyphens and underscores")
+        meant |= names
         return tuple(_PLACE.sub(lambda place: meant[place[1]], word) for word in shlex.split(self.commands[kind]))

@@ -12,8 +12,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from random import Random
 
+from confman_tui.core.quorum import quorum_of
 from confman_tui.core.saved_text import decoded
-from confman_tui.settings.fault_kinds import AWAY, HURTING, ONE_WAY, UNDONE_BY, FaultKind
+from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, HURTING, ONE_WAY, UNDONE_BY, FaultKind
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.values import file, seconds, shown
 
@@ -210,7 +211,7 @@ def check(schedule: Schedule, means: FaultMeans, *, nodes: int, ends_s: float | 
             raise ScheduleError(f"'{step}': there is no node {step.number}, the cluster has {_nodes(nodes)}")
         if nodes == 1 and step.kind in AWAY:
             raise ScheduleError(f"'{step}' takes the cluster's only node, and a cluster without any can't be measured")
-        if step.kind is FaultKind.KILL and step.for_s is not None and (why := means.why_not(FaultKind.RESTART)):
+        if step.kind in ENDS_PROCESS and step.for_s is not None and (why := means.why_not(FaultKind.RESTART)):
             raise ScheduleError(f"'{step}': {why}, so leave for out")
         if ends_s is not None and (step.at_s >= ends_s or step.ends_s > ends_s):
             raise ScheduleError(f"'{step}' is after the end of the run, which lasts {_time(ends_s)} in all")
@@ -231,8 +232,8 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
         elif step.kind in AWAY and step.for_s is None and not _revived(schedule[number:], step):
             if step.number is None or step.number not in [one.number for one in standing]:
                 standing.append(step)
-            taken = sum(nodes // 2 + 1 if one.target == MAJORITY else 1 for one in standing)
-            if nodes - taken < nodes // 2 + 1:
+            taken = sum(quorum_of(nodes) if one.target == MAJORITY else 1 for one in standing)
+            if nodes - taken < quorum_of(nodes):
                 others = " and ".join(f"'{one}'" for one in standing[:-1])
                 together = f" together with {others}" if others else ""
                 raise ScheduleError(

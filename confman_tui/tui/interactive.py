@@ -9,7 +9,6 @@ import termios
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import errors, signals
 from confman_tui.core.lacking import reason_of
 from confman_tui.load.locust_setup import prepare
@@ -51,7 +50,7 @@ def run_interactive(resolved: Resolved, make_demo: MakeDemo) -> int:
             theme=settings.theme,
             keymap=settings.keys,
             remember_theme=themes.remember,
-            drill_fault=FaultKind(settings.fault),
+            drill_fault=settings.fault,
             drill_rounds=settings.rounds,
             sweep_sizes=settings.entries,
             watches=settings.command == WATCH,

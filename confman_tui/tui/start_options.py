@@ -25,7 +25,7 @@ class UiOptions:
     """Called with the name of the theme that the user has chosen."""
     clock: clock.Clock = clock.now
     """The program's clock."""
-    drill_fault: FaultKind = FaultKind.KILL
+    drill_fault: str = FaultKind.KILL
     """The fault that the drill's dialog suggests."""
     drill_rounds: int = 5
     """The number of rounds that it suggests."""

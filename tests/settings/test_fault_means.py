@@ -59,7 +59,7 @@ def test_a_nodes_own_name_is_one_plain_word_or_refused(name):
 
 def test_what_is_possible_by_which_means():
     signals = of(fault_cmd="ssh {host} kill -s {signal} etcd")
-    assert [kind for kind in FaultKind if not signals.why_not(kind)] == [KILL, PAUSE, FaultKind.RESUME]
+    assert [kind for kind in FaultKind if not signals.why_not(kind)] == [KILL, FaultKind.STOP, PAUSE, FaultKind.RESUME]
     every = of(fault_cmd="fault {fault} {host}", kill_cmd="own {host}")
     assert every.words(KILL, NODE) == ("own", "10.0.0.7")
     assert not every.why_not(ISOLATE)

@@ -93,7 +93,7 @@ class FakeSession:
     def revive(self) -> None:
         self.calls.append(("revive",))
 
-    def drill(self, kind: FaultKind, rounds: int) -> None:
+    def drill(self, kind: str, rounds: int) -> None:
         self.calls.append(("drill", kind, rounds))
 
     def quit(self) -> None:

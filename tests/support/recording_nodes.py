@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.faults.control import FaultRefusedError
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
@@ -32,6 +33,11 @@ class Nodes:
         self.dead.add(node)
         self.paused.discard(node)
         self.cut.discard(node)
+
+    def terminate(self, node: str) -> FaultCommand:
+        self._did("stop", node)
+        self.dead.add(node)
+        return FaultCommand("kill -TERM 7", returned=0.0)
 
     def pause(self, node: str) -> None:
         self._did("pause", node)

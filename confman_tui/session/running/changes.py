@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.session import Session
 
@@ -42,9 +41,9 @@ def _change_settings(session: Session, **changes: Any) -> None:
         session.announce_configuration()
 
 
-def plan_drill(session: Session, kind: FaultKind, rounds: int) -> None:
+def plan_drill(session: Session, kind: str, rounds: int) -> None:
     """Set the fault and the number of rounds of the next drills."""
-    session.settings = replace(session.settings, fault=kind.value, rounds=rounds)
+    session.settings = replace(session.settings, fault=str(kind), rounds=rounds)
 
 
 def plan_sweep(session: Session, sizes: tuple[int, ...]) -> None:

@@ -45,7 +45,9 @@ def _check_commands(settings: Settings, means: FaultMeans, nodes: Sequence[str])
     shown = {}
     for kind in means.commands:
         # a node tells its name only later
-        targets = [Target(host_of(node), port_of(node), at, f"NAME-{at}") for at, node in enumerate(nodes, 1)]
+        targets = [
+            Target(host_of(node), port_of(node), at, f"NAME-{at}", f"MEMBER-{at}") for at, node in enumerate(nodes, 1)
+        ]
         lines = [shlex.join(hidden_secrets(means.words(kind, target))) for target in targets]
         if len(set(lines)) < len(lines):
             raise UsageError(f"the command for {kind} would be the same for several nodes: {lines[-1]}")

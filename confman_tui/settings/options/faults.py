@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 
 from confman_tui.settings import fault_means, fault_schedule, values
-from confman_tui.settings.fault_kinds import HURTING, FaultKind
+from confman_tui.settings.fault_kinds import HURTING, ROLLING_RESTART, FaultKind
 from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_DRILL, setting
 
 _option = partial(setting, "faults")
@@ -22,20 +22,23 @@ class FaultOptions:
     """Fields of `confman_tui.settings.options.Settings`."""
 
     allow_faults: bool = _option(
-        "--allow-faults", BENCH_OR_DRILL, "let this program kill and pause nodes of your own cluster on loopback"
+        "--allow-faults", BENCH_OR_DRILL, "let this program kill, stop and pause nodes of your own cluster on loopback"
     )
     fault_cmd: str | None = _option(
         "--fault-cmd CMD",
         BENCH_OR_DRILL,
         "command that injects faults on remote nodes, such as 'ssh {host} sudo systemctl kill -s {signal} etcd'. "
-        "{signal}: KILL, STOP or CONT; {fault}: kill, restart, pause, resume, isolate or heal; the node: {host}, "
-        "{port}, {number} from 1, {index} from 0, {name} as it calls itself",
+        "{signal}: KILL, TERM, STOP or CONT; {fault}: kill, stop, restart, pause, resume, isolate or heal; the node: "
+        "{host}, {port}, {number} from 1, {index} from 0, {member} (its configured name), {name} (on etcd its ID)",
         fault_means.fault_command,
         repr=False,
     )
     kill_cmd: str | None = _command("kill", "kills a node, instead of --fault-cmd: 'docker kill etcd{number}'")
+    stop_cmd: str | None = _command(
+        "stop", "stops a node gracefully and waits until it has exited: 'ssh {host} sudo systemctl stop etcd'"
+    )
     restart_cmd: str | None = _command(
-        "restart", "starts a killed node of your own cluster again; {port} stands for its port"
+        "restart", "starts a killed or stopped node of your own cluster again; {port} stands for its port"
     )
     pause_cmd: str | None = _command("pause", "pauses a node")
     resume_cmd: str | None = _command("resume", "undoes that; also run when the program ends, whatever happens")
@@ -45,7 +48,7 @@ class FaultOptions:
         "--faults SCHEDULE",
         BENCH_ONLY,
         "fault schedule for each run: 'kill leader @10s for 8s; pause follower @20s for 5s; revive all @30s', @FILE "
-        "(a file with that), or random:N; kill, pause, on the demo cluster isolate, mute, deafen, slow … by TIME, "
+        "(read from it), or random:N; kill, stop, pause, on the demo cluster isolate, mute, deafen, slow … by TIME, "
         "lose N% to …; leader, follower, majority, node:N",
         fault_schedule.from_setting,
         flag_only=True,
@@ -63,9 +66,10 @@ class FaultOptions:
     fault: str = _option(
         "--fault KIND",
         BENCH_OR_DRILL,
-        "fault to inject on the leader: kill, pause, isolate (on the demo cluster or by --isolate-cmd) or, on the "
-        "demo cluster only, mute (not heard), deafen (does not hear), slow (by 200ms) or lose (20%)",
-        values.choice([kind.value for kind in HURTING]),
+        "fault to inject on the leader: kill, stop (SIGTERM), pause, isolate (on the demo cluster or by "
+        "--isolate-cmd) or, on the demo cluster only, mute (not heard), deafen (does not hear), slow (by 200ms) or "
+        "lose (20%); rolling-restart stops and restarts each member in turn, the leader last",
+        values.choice([*(kind.value for kind in HURTING), ROLLING_RESTART]),
         FaultKind.KILL.value,
     )
     max_unavailable_s: float | None = _option(

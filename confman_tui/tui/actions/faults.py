@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.settings.fault_kinds import USUAL
+from confman_tui.settings.fault_kinds import ROLLING_RESTART, USUAL, drill_kind
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import fault_kinds, followers
 from confman_tui.tui.node_names import name_of
@@ -53,19 +53,21 @@ class FaultActions(BaseApp):
         """Ask for the fault and the number of rounds, and start the election drill."""
         assert self.state.config is not None
         # the usual faults, and the one given with --fault
-        kinds = tuple(kind for kind in self.state.config.faults if kind in USUAL or kind is self.drill_plan[0])
+        kinds: list[str] = [kind for kind in self.state.config.faults if kind in USUAL or kind == self.drill_plan[0]]
+        if FaultKind.STOP in kinds:
+            kinds.append(ROLLING_RESTART)
 
-        def on_chosen(plan: tuple[FaultKind, int] | None) -> None:
+        def on_chosen(plan: tuple[str, int] | None) -> None:
             if plan is not None:
                 self.drill_plan = plan
                 self._begin_drill(*plan)
 
         self.push_screen(
-            DrillDialog(kinds, *self.drill_plan),
+            DrillDialog(tuple(kinds), *self.drill_plan),
             on_chosen,
         )
 
-    def _begin_drill(self, kind: FaultKind, rounds: int) -> None:
+    def _begin_drill(self, kind: str, rounds: int) -> None:
         def begin() -> None:
             self.session.drill(kind, rounds)
 
@@ -74,8 +76,10 @@ class FaultActions(BaseApp):
             begin()  # it waits for one
             return
         times = "1 round" if rounds == 1 else f"{rounds} rounds"
-        what = f"{times} under write load: {kind.value} the leader, wait for the next, bring the node back"
-        self._ask_about(kind, leader, begin, "Start the drill?", what, "start the drill")
+        what = f"{times} under write load: {kind} the leader, wait for the next, bring the node back"
+        if kind == ROLLING_RESTART:
+            what = "Under write load: stop and restart every member, one at a time. The leader is last:"
+        self._ask_about(drill_kind(kind), leader, begin, "Start the drill?", what, "start the drill")
 
     def _fault_leader(self, kind: FaultKind) -> None:
         assert self.state.view is not None

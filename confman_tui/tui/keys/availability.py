@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import NO_ANSWER_STATES, STATE_WORDS, WELL_STATES, NodeState
 from confman_tui.session.events import Phase
-from confman_tui.settings.fault_kinds import LINKS
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, LINKS
 from confman_tui.tui.keys.table import ACTIONS, RUN, shown_key
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.rows import Row
@@ -190,7 +190,7 @@ def fault_kinds(state: UiState, node: str) -> tuple[FaultKind, ...]:
     last = state.done_to.get(node)
     if last is not None and last.kind is FaultKind.PAUSE:
         return (FaultKind.RESUME, FaultKind.KILL)
-    if last is not None and last.kind is FaultKind.KILL:
+    if last is not None and last.kind in ENDS_PROCESS:
         return (FaultKind.RESTART,)
     if last is not None and last.kind in LINKS:
         return (FaultKind.HEAL, FaultKind.KILL, FaultKind.PAUSE)

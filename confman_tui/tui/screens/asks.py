@@ -8,10 +8,13 @@ from textual.content import Content
 from textual.widgets import Button, Input, Label, OptionList, Static
 from textual.widgets.option_list import Option
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.settings import from_fields
+from confman_tui.settings.fault_kinds import ROLLING_RESTART
 from confman_tui.tui.screens.dialog import Box, Dialog, Result
 from confman_tui.tui.screens.fault import FAULT_WORDS
+
+_ABOUT_ELECTION = "Each round injects this fault on the leader under write load, waits for a new leader and undoes it."
+_ABOUT_ROLLING = "Each round restarts one member under write load, and waits until it has caught up and votes."
 
 
 class AskDialog(Dialog[Result]):
@@ -59,12 +62,12 @@ class AskDialog(Dialog[Result]):
         self.dismiss(wanted)
 
 
-class DrillDialog(AskDialog[tuple[FaultKind, int]]):
+class DrillDialog(AskDialog[tuple[str, int]]):
     """Asks for a drill's fault and number of rounds."""
 
     YES = "start the drill"
 
-    def __init__(self, kinds: tuple[FaultKind, ...], present: FaultKind, rounds: int) -> None:
+    def __init__(self, kinds: tuple[str, ...], present: str, rounds: int) -> None:
         super().__init__()
         self._kinds = kinds
         self._present = present
@@ -72,11 +75,9 @@ class DrillDialog(AskDialog[tuple[FaultKind, int]]):
 
     def compose(self) -> ComposeResult:
         with Box("election drill", "↑ ↓ fault · tab rounds · enter · esc"):
-            yield Static(
-                "Each round does this to the leader under write load, waits for the next one, brings the node back.",
-                markup=False,
-            )
-            yield OptionList(*(Option(Content(f"{kind.value:<8} {FAULT_WORDS[kind]}")) for kind in self._kinds))
+            yield Static(id="about", markup=False)
+            width = max(map(len, self._kinds), default=0)
+            yield OptionList(*(Option(Content(f"{kind:<{width}}  {FAULT_WORDS[kind]}")) for kind in self._kinds))
             yield from self.field("rounds", str(self._rounds), "1 to 1000")
             yield from self.buttons()
 
@@ -85,9 +86,16 @@ class DrillDialog(AskDialog[tuple[FaultKind, int]]):
         faults.highlighted = self._kinds.index(self._present) if self._present in self._kinds else 0
         faults.focus()
 
-    def answer(self) -> tuple[FaultKind, int]:
-        chosen = self.query_one(OptionList).highlighted
-        return self._kinds[chosen or 0], from_fields({"rounds": self.query_one("#rounds", Input).value}).rounds
+    def on_option_list_option_highlighted(self, event: OptionList.OptionHighlighted) -> None:
+        rolling = self._kinds[event.option_index] == ROLLING_RESTART
+        self.query_one("#about", Static).update(_ABOUT_ROLLING if rolling else _ABOUT_ELECTION)
+        self.query_one(".field").visible = not rolling
+
+    def answer(self) -> tuple[str, int]:
+        kind = self._kinds[self.query_one(OptionList).highlighted or 0]
+        if kind == ROLLING_RESTART:
+            return kind, self._rounds
+        return kind, from_fields({"rounds": self.query_one("#rounds", Input).value}).rounds
 
 
 class SweepDialog(AskDialog[tuple[int, ...]]):

@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.settings.fault_kinds import USUAL_DELAY_S, USUAL_LOSS
+from confman_tui.settings.fault_kinds import ROLLING_RESTART, USUAL_DELAY_S, USUAL_LOSS
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.choice import ChoiceDialog
 
-FAULT_WORDS = {
+FAULT_WORDS: dict[str, str] = {
+    ROLLING_RESTART: "each member in turn, the leader last",
     FaultKind.KILL: "end its process (SIGKILL)",
-    FaultKind.PAUSE: "stop its process for a while (SIGSTOP)",
+    FaultKind.STOP: "shut it down gracefully (SIGTERM)",
+    FaultKind.PAUSE: "freeze its process (SIGSTOP)",
     FaultKind.RESUME: "resume its process (SIGCONT)",
     FaultKind.ISOLATE: "cut its Raft links, its HTTP stays up",
     FaultKind.HEAL: "restore its Raft links",
