@@ -14,6 +14,7 @@ from confman_tui.cluster.states import Fact
 from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.core.errors import ExitReason, exit_code_of
 from confman_tui.faults.node_return import NodeReturn
+from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.generator_use import GeneratorUse
 from confman_tui.load.run_model import RunOutcome
@@ -297,6 +298,8 @@ class ScenarioResult:
     """What limits its figures on this system, in words."""
     membership_changes: tuple[Fact, ...] = ()
     """In order; of repeated runs those of all."""
+    findings: tuple[Finding, ...] = ()
+    """What the checks found. Front ends use `confman_tui.results.findings.findings_of`, which completes them."""
 
     @property
     def of_scenario(self) -> str:
@@ -348,6 +351,8 @@ class DrillEnded:
     """The load's verdict on reads."""
     availability: tuple[NodeAvailability, ...] = ()
     """Likewise."""
+    findings: tuple[Finding, ...] = ()
+    """Its own and those of its load."""
 
     @property
     def exit_code(self) -> int:

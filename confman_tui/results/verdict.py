@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
+from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.core.errors import (
     EXIT_GENERATOR_BOUND,
     EXIT_INTERRUPTED,
@@ -27,9 +28,9 @@ from confman_tui.core.errors import (
     exit_code_of,
 )
 from confman_tui.history.write_verdict import Verification
+from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series, ThresholdState
 from confman_tui.results.statistics.repeats import runs_of
-from confman_tui.results.tables.read_words import read_check_words
 from confman_tui.results.thresholds.words import failure_words
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -136,12 +137,9 @@ def in_order(reasons: Iterable[ExitReason]) -> Verdict:
 
 
 def _of_run(result: ScenarioResult) -> Iterator[ExitReason]:
-    outcome, verification, reads = result.outcome, result.verification, result.reads_verdict
+    outcome = result.outcome
     yield from result.troubles
-    if verification is not None:
-        yield from of_writes(verification)
-    if result.strict_reads and reads is not None and reads.unexplained:
-        yield ExitReason(EXIT_UNEXPLAINED_READ, read_check_words(reads))
+    yield from filter(None, (finding.reason for finding in findings_of(result)))
     if outcome.invalid:
         yield ExitReason(EXIT_WORKERS, f"the results are invalid: {outcome.invalid}")
     if any(run.requests == run.failures for run in runs_of(result)):
@@ -159,21 +157,7 @@ def _of_run(result: ScenarioResult) -> Iterator[ExitReason]:
 
 def of_writes(verification: Verification) -> Iterator[ExitReason]:
     """The reasons that follow from the verification of writes."""
-    if verification.failed:
-        words = broken_words(verification)
-        word = words.partition(", ")[0].replace("acknowledged ", "").replace(" on a node for good", "")
-        yield ExitReason(EXIT_LOST, words, word)
-    if verification.missed:
-        why = verification.note or "nothing was read back"
-        yield ExitReason(EXIT_UNJUDGED, f"acknowledged writes could not be checked: {why}")
-
-
-def broken_words(verification: Verification) -> str:
-    """The cluster's broken promises, the worst first."""
-    lost, diverged, phantom = verification.lost, verification.diverged, verification.phantom
-    found = [(lost, "acknowledged write", " lost"), (diverged, "acknowledged write", " different on a node for good")]
-    found += [(phantom, "refused write", " present")]
-    return ", ".join(f"{count:,} {what}{'s' * (count != 1)}{how}" for count, what, how in found if count)
+    return filter(None, [durability_finding(verification).reason])
 
 
 def _of_series(series: Series) -> Iterator[ExitReason]:

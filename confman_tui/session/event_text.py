@@ -10,11 +10,12 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from enum import StrEnum
 
-from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.checks.durability.finding import durability_finding
+from confman_tui.checks.reads.finding import reads_finding, stale_words
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.faults.node_return import NodeReturn
-from confman_tui.history.write_verdict import Verification
+from confman_tui.history.finding import Finding, Status
 from confman_tui.results import formatting
 from confman_tui.results.account import (
     Name,
@@ -29,17 +30,17 @@ from confman_tui.results.account import (
 from confman_tui.results.headline import headline
 from confman_tui.results.late_phantoms import late_words
 from confman_tui.results.model import ScenarioResult, Series
-from confman_tui.results.tables.read_words import read_check_words, stale_words
+from confman_tui.results.tables.findings import GLYPHS as STATUS_GLYPHS
+from confman_tui.results.tables.findings import finding_line
 from confman_tui.results.tables.sentences import (
-    acknowledged_words,
     comparison_line,
-    nodes_words,
     reads_words,
     timeout_note,
 )
 from confman_tui.results.thresholds.words import count_words, failure_words
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import (
+    CheckEnded,
     ConfirmationNeeded,
     DeferredRunDropped,
     DrillEnded,
@@ -124,13 +125,15 @@ def line_of(event: Event, name: Name, known: Collection[float], now: float) -> E
         case ReturnMeasured(returned):
             return _return(returned, name)
         case VerificationEnded(scenario, result):
-            return _verification(scenario, result, now)
+            return _finding(scenario, durability_finding(result), now)
         case LateWritesFound(scenario, at, keys):
             return EventLine(at, "✗", late_words(scenario, keys), Topic.PROBLEMS, Level.ERROR)
         case RegistersRead(first=first) if first is not None:
             return EventLine(first.at, "◐", stale_words(first, name(first.node)), Topic.PROBLEMS, Level.WARNING)
         case ReadsJudged(scenario, verdict):
-            return _reads(scenario, verdict, now)
+            return _finding(scenario, reads_finding(verdict, strict=event.strict), now)
+        case CheckEnded(scenario, finding):
+            return _finding(scenario, finding, now)
         case NoticeGiven():
             glyph = {Level.INFO: "·", Level.WARNING: "▲", Level.ERROR: "✗"}[event.level]
             topic = Topic.RUNS if event.level is Level.INFO else Topic.PROBLEMS
@@ -144,11 +147,10 @@ def line_of(event: Event, name: Name, known: Collection[float], now: float) -> E
             return _run_line(event, name, now)
 
 
-def _reads(scenario: str, verdict: ReadsVerdict, now: float) -> EventLine:
-    text = f"reads during {scenario}: {read_check_words(verdict)}"
-    if verdict.unexplained:
-        return EventLine(now, "◐", text, Topic.PROBLEMS, Level.WARNING)
-    return EventLine(now, "✓" if verdict.judged else "▲", text, Topic.RUNS)
+def _finding(scenario: str, finding: Finding, now: float) -> EventLine:
+    level = {Status.PASSED: Level.INFO, Status.FAILED: Level.ERROR}.get(finding.status, Level.WARNING)
+    topic = Topic.PROBLEMS if finding.reason else Topic.RUNS
+    return EventLine(now, STATUS_GLYPHS[finding.status], finding_line(finding, scenario), topic, level)
 
 
 def _run_line(event: Event, name: Name, now: float) -> EventLine | None:
@@ -276,27 +278,6 @@ def _scenario_ended(result: ScenarioResult) -> EventLine:
     notes += [comparison_line(result, short=True), count_words(result.thresholds)]
     text = " · ".join([headline(result, name), *(note for note in notes if note and note != "stopped early")])
     return EventLine(outcome.ended, "■", text, Topic.RUNS, _level(result))
-
-
-def _verification(scenario: str, result: Verification, now: float) -> EventLine:
-    if result.missed and not result.failed:
-        why = result.note or "nothing was read back"
-        return EventLine(now, "▲", f"{scenario} INCONCLUSIVE: {why}", Topic.PROBLEMS, Level.WARNING)
-    if not (result.judged or result.failed):
-        note = result.note or "no acknowledged write to check"
-        level = Level.WARNING if result.without else Level.INFO
-        return EventLine(now, "·", f"{scenario} not verified: {note}", Topic.RUNS, level)
-    note = f"; {result.note}" if result.note else ""
-    if result.passed:
-        stale = f", {formatting.count(result.stale)} stale" if result.stale else ""
-        read = f"{formatting.count(result.checked)} writes read back {nodes_words(result)}".rstrip()
-        read += f", {acknowledged_words(result)}"
-        level = Level.WARNING if result.stale or result.without else Level.INFO
-        return EventLine(now, "✓", f"{scenario} verified: 0 lost{stale}, {read}{note}", Topic.RUNS, level)
-    diverged = f"{formatting.count(result.diverged)} DIVERGED, " if result.diverged else ""
-    counts = f"{formatting.count(result.lost)} LOST, {diverged}{formatting.count(result.phantom)} phantom writes"
-    text = f"{scenario}: {counts}{', read back' * bool(result.nodes)} {nodes_words(result)}".rstrip() + note
-    return EventLine(now, "✗", text, Topic.PROBLEMS, Level.ERROR)
 
 
 def _round(ended: DrillRound, name: Name, now: float) -> EventLine:

@@ -13,6 +13,7 @@ from confman_tui.checks.reads.judgement import ReadsVerdict, StaleRead
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.watch_mode import WatchPace
+from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.run_model import SecondSample
 from confman_tui.load.saturation import GeneratorBound, GeneratorSample
@@ -257,8 +258,16 @@ class RegistersRead:
 
 
 @dataclass(frozen=True, slots=True)
+class CheckEnded:
+    """A check of a run has its finding."""
+
+    scenario: str
+    finding: Finding
+
+
+@dataclass(frozen=True, slots=True)
 class ReadsJudged:
-    """The reads of a run's registers were judged."""
+    """What runs saved by 0.2.0 and earlier have in place of a `CheckEnded` for reads."""
 
     scenario: str
     verdict: ReadsVerdict
@@ -391,6 +400,7 @@ Event = (
     | LateWritesFound
     | RegistersRead
     | ReadsJudged
+    | CheckEnded
     | DrillRoundEnded
     | DrillEnded
     | SeriesStepEnded

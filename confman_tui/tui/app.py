@@ -15,9 +15,9 @@ from textual.command import Provider
 from textual.dom import DOMNode
 from textual.screen import Screen
 
+from confman_tui.checks.durability.finding import broken_words
 from confman_tui.results.late_phantoms import late_words
 from confman_tui.results.thresholds.words import failure_words
-from confman_tui.results.verdict import broken_words
 from confman_tui.session import event_text
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import (

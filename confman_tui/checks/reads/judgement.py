@@ -20,19 +20,27 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
+from itertools import islice
 
+from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import Fault
 from confman_tui.history.linearizability import MOST_STEPS, linearizable
-from confman_tui.history.operation import Operation
-from confman_tui.history.register import GARBAGE, WRITER, apply, history_of, reader_name
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.register import GARBAGE, NOT_READY, WRITER, apply, history_of, reader_name
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.settings.fault_kinds import HURTING
 
 LEAST_READS = 20
 """Least answered reads of a register for a verdict."""
 MOST_LISTED = 1000
+MOST_READS = 250_000
+"""Most reads of a run that are checked, enough for some hours."""
+AFTER_FAULT_S, AFTER_OWN_FAULT_S = 5.0, 60.0
+"""How long after its end a fault is blamed for a stale read, from another node and from the faulty one: Confman may
+take half a minute to catch up."""
 
 
 class Promise(StrEnum):
@@ -113,34 +121,28 @@ class ReadsVerdict:
         return self.linearizable is False or self.wrong > 0
 
 
-@dataclass(frozen=True, slots=True)
-class Circumstances:
-    """The circumstances in which a read was sent; see the fields of `StaleRead`."""
-
-    fault: Fault | None = None
-    ready: bool = True
-
-
-CircumstancesOf = Callable[[Operation], Circumstances]
+def check_reads(history: RunHistory) -> ReadsVerdict:
+    """Check the reads of a run's registers."""
+    every = history.log.of(Kind.REGISTER_READ)
+    reads = list(islice(every, MOST_READS))
+    dropped = sum(1 for _ in every)
+    writes = [one for one in history.log.of(Kind.REGISTER_WRITE) if not dropped or one.start <= reads[-1].end]
+    verdict = judge(writes, reads, history.faults)
+    if not dropped:
+        return verdict
+    note = "; ".join(filter(None, (verdict.note, f"the last {dropped:,} reads were not checked")))
+    return replace(verdict, linearizable=False if verdict.unexplained else None, enough=False, note=note)
 
 
 def judge(
     writes: Sequence[Operation],
     reads: Sequence[Operation],
-    circumstances: CircumstancesOf = lambda read: Circumstances(),
+    faults: Sequence[Fault] = (),
     *,
     least_reads: int = LEAST_READS,
     most_steps: int = MOST_STEPS,
 ) -> ReadsVerdict:
-    """Judge all registers of a run.
-
-    Args:
-        writes: of all registers; those of one in the order in which they were sent.
-        reads: of all registers, in any order.
-        circumstances: returns those of a read.
-        least_reads: least reads of a register for a verdict.
-        most_steps: the search gives up after this many steps, over all registers.
-    """
+    """Check all registers. The writes of each come in the order of sending; ``most_steps`` is for all together."""
     broken: list[StaleRead] = []
     verdicts: list[bool | None] = []
     few = 0
@@ -153,18 +155,14 @@ def judge(
         register = Register()
         for write in of_writes:
             register.add(write)
-        answered = sorted((read for read in of_reads if read.ok), key=_sent)
-        broken += [one for read in answered if (one := register.broken_by(read, circumstances)) is not None]
-        if len(answered) < least_reads:
-            few += 1
-            verdicts.append(None)
-        else:
-            verdicts.append(linearizable(history_of(of_writes, answered), 0, apply, most_steps // len(by_key)))
+        answered = sorted((read for read in of_reads if read.ok), key=lambda read: read.start)
+        broken += [one for read in answered if (one := register.broken_by(read, faults)) is not None]
+        verdict = linearizable(history_of(of_writes, answered), 0, apply, most_steps // len(by_key))
+        # a violation counts however few reads there were
+        if len(answered) < least_reads and verdict is not False:
+            few, verdict = few + 1, None
+        verdicts.append(verdict)
     return _verdict(writes, reads, sorted(broken, key=lambda one: one.at), verdicts, few, least_reads)
-
-
-def _sent(read: Operation) -> float:
-    return read.start
 
 
 def _verdict(
@@ -236,11 +234,11 @@ class Register:
             self._ends.append(write.end)
             self._values.append(write.value)
 
-    def broken_by(self, read: Operation, circumstances: CircumstancesOf) -> StaleRead | None:
+    def broken_by(self, read: Operation, faults: Sequence[Fault]) -> StaleRead | None:
         """The guarantee that a read broke, or None. Reads of one client must come in order, each after the writes that
         ended before it began."""
         if not self._may_be(read):
-            return self._stale(read, 0, (Promise.WRITTEN,), circumstances(read), None)
+            return self._stale(read, 0, (Promise.WRITTEN,), faults, None)
         broke = []
         overwriting = self._overwritten_by(read.value, read.start)
         if overwriting is not None:
@@ -251,7 +249,7 @@ class Register:
         if read.value < before and self._is_settled(read.value):
             broke.append(Promise.MONOTONIC)
         self._seen[reader_name(read)] = max(before, read.value)
-        return self._stale(read, before, tuple(broke), circumstances(read), overwriting) if broke else None
+        return self._stale(read, before, tuple(broke), faults, overwriting) if broke else None
 
     def _overwritten_by(self, value: int, before: float) -> Operation | None:
         """The write that certainly replaced this value, acknowledged before this moment."""
@@ -281,7 +279,7 @@ class Register:
         read: Operation,
         seen: int,
         broke: tuple[Promise, ...],
-        circumstances: Circumstances,
+        faults: Sequence[Fault],
         overwriting: Operation | None,
     ) -> StaleRead:
         place = bisect_left(self._ends, read.start)
@@ -300,6 +298,17 @@ class Register:
             broke,
             age_s,
             uncertainty_s,
-            circumstances.fault,
-            circumstances.ready,
+            _fault_behind(read, faults),
+            read.revision != NOT_READY,
         )
+
+
+def _fault_behind(read: Operation, faults: Sequence[Fault]) -> Fault | None:
+    """The fault that was in force at a read or had just ended, preferably one of the node that responded."""
+    latest: dict[str, Fault] = {}
+    for fault in faults:
+        if fault.kind in HURTING and fault.at <= read.start:
+            latest[fault.node] = fault
+        elif read.start - fault.at > (AFTER_OWN_FAULT_S if fault.node == read.node else AFTER_FAULT_S):
+            latest.pop(fault.node, None)
+    return max(latest.values(), key=lambda fault: (fault.node == read.node, fault.at), default=None)

@@ -114,6 +114,7 @@ def read_drill(path: Path) -> DrillEnded:
                 for one in document["reasons"]
             ],
             "reads_verdict": document.get("reads_verdict"),
+            "findings": document.get("findings", ()),
             "thresholds": document.get("thresholds", ()),
             "availability": document.get("availability", ()),
         }

@@ -25,6 +25,7 @@ from confman_tui.results.files.formats import from_json, to_json
 from confman_tui.results.files.metrics_json import metrics_document, metrics_fields
 from confman_tui.results.files.reads_files import reads_document
 from confman_tui.results.files.return_files import return_document, return_fields
+from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.statistics.opening import opening_matters
@@ -121,10 +122,11 @@ def _timed_fields(document: Mapping[str, Any], name: str) -> dict[str, Any]:
 
 def verdict_document(ended: ScenarioResult | DrillEnded | Series) -> dict[str, Any]:
     """The verdict: ``state`` (``passed``, ``failed``, ``marked``, ``not judged``), ``reasons`` in order of weight, and
-    the ``exit_code`` that follows from them by itself."""
+    the ``exit_code`` that follows from them by itself, and the ``findings`` of the checks."""
     verdict = verdict_of(ended)
     reasons = [{"exit_code": one.code, "word": word_of(one), "text": one.text} for one in verdict.reasons]
-    return {"state": str(verdict.state), "exit_code": verdict.exit_code, "reasons": reasons}
+    findings = to_json(findings_of(ended))
+    return {"state": str(verdict.state), "exit_code": verdict.exit_code, "reasons": reasons, "findings": findings}
 
 
 def _rate_and_latencies(outcome: RunOutcome) -> dict[str, Any]:

@@ -15,6 +15,7 @@ from confman_tui.results.account import (
     member_happenings,
     outage_cause,
 )
+from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import clock_time, milliseconds, one_line, per_cent, rate, seconds, sensible
 from confman_tui.results.headline import TONES, headline, opening
 from confman_tui.results.model import Outage, ScenarioResult, ThresholdResult
@@ -61,6 +62,7 @@ def report_of(data: RunData) -> RunReport:
         headline=one_line(headline(data.ended) if data.ended is not None else said, 600),
         facts=_facts(data, elections, verification),
         warnings=tuple(warnings_of(data)),
+        findings=findings_of(data.ended) if data.ended is not None else (),
         thresholds=tables.thresholds_table(thresholds),
         series=data.series,
         story=story,

@@ -28,6 +28,7 @@ from confman_tui.results.reports.drawing import LEFT, WIDTH, Picture, picture
 from confman_tui.results.reports.model import RunReport
 from confman_tui.results.reports.story import Story
 from confman_tui.results.reports.time_pictures import over_time, waterfall
+from confman_tui.results.tables.findings import findings_table
 from confman_tui.results.tables.model import Table
 
 _FOLDER = "page"
@@ -77,6 +78,7 @@ def html(reports: Sequence[RunReport], compared: Sequence[Table] = ()) -> str:
         style=Markup(style),
         script=Markup(script),
         pages=pages,
+        findings_table=findings_table,
         comparison=_compared(reports, compared) if len(reports) > 1 else None,
         version=__version__,
         made=clock_time(time.time(), "%Y-%m-%d %H:%M"),

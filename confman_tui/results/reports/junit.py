@@ -1,4 +1,4 @@
-"""A report as JUnit XML: a suite per run, with a case for each threshold, for the verification and for a drill's
+"""A report as JUnit XML: a suite per run, with a case for each threshold, for each check and for a drill's
 limits."""
 
 from __future__ import annotations
@@ -7,22 +7,24 @@ from collections.abc import Sequence
 
 from junitparser import Error, Failure, JUnitXml, Skipped, TestCase, TestSuite
 
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.core.errors import (
     EXIT_INTERRUPTED,
-    EXIT_LOST,
     EXIT_OK,
     EXIT_THRESHOLD,
     EXIT_UNAVAILABLE,
     EXIT_UNJUDGED,
+    ExitReason,
 )
+from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
+from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.reports.model import RunData
-from confman_tui.results.tables.sentences import verdict_line
 from confman_tui.results.tables.series_table import value_words
 from confman_tui.results.thresholds.words import failure_words
-from confman_tui.results.verdict import Verdict, verdict_of, word_of
+from confman_tui.results.verdict import verdict_of, word_of
 
 _VERIFICATION = "acknowledged writes are kept"
 _PROGRAM = "confman-tui"
@@ -84,7 +86,7 @@ def _parts(run: RunData) -> list[tuple[str, list[TestCase]]]:
         duration = run.result.duration_s if run.result is not None else 0.0
         thresholds = run.drill.thresholds or (run.result.thresholds if run.result is not None else ())
         cases = [_threshold(one, duration) for one in thresholds]
-        return [("drill", [*cases, _rounds(run.drill), _verified(run.drill.verification), *_others(run.verdict)])]
+        return [("drill", [*cases, _rounds(run.drill), *_checks(run.drill)])]
     if run.series is not None:
         kind = run.series.kind
         return [
@@ -107,25 +109,39 @@ def _rounds(drill: DrillEnded) -> TestCase:
 
 def _cases(result: ScenarioResult) -> list[TestCase]:
     thresholds = [_threshold(one, result.duration_s) for one in result.thresholds]
-    only_reads = result.verification is None and not result.outcome.writes_ok
-    judged = thresholds if only_reads and thresholds else [*thresholds, _verified(result.verification)]
-    return [*judged, *_others(verdict_of(result))]
+    return [*thresholds, *_checks(result)]
 
 
-_OF_THEIR_OWN = (EXIT_OK, EXIT_LOST, EXIT_UNJUDGED, EXIT_THRESHOLD, EXIT_UNAVAILABLE)
-"""Exit codes whose reasons are cases in any run."""
+def _checks(ended: ScenarioResult | DrillEnded) -> list[TestCase]:
+    """A case for each finding, and for each other reason for which the run did not pass."""
+    findings, is_drill = findings_of(ended), isinstance(ended, DrillEnded)
+    cases = [_finding(one) for one in findings if one.check != DURABILITY]
+    only_reads = isinstance(ended, ScenarioResult) and ended.verification is None and not ended.outcome.writes_ok
+    if not (only_reads and ended.thresholds):
+        cases.insert(
+            0, _durability(ended.verification, next((one for one in findings if one.check == DURABILITY), None))
+        )
+    covered = {EXIT_OK, EXIT_THRESHOLD, *[EXIT_UNAVAILABLE] * is_drill}
+    for reason in verdict_of(ended).reasons:
+        if reason.code not in covered and not any(
+            one.exit_code and reason.text.endswith(one.summary) for one in findings
+        ):
+            cases.append(_failed(TestCase(word_of(reason)), reason))
+    return cases
 
 
-def _others(verdict: Verdict) -> list[TestCase]:
-    """A case for each further reason for which the run did not pass."""
-    found = []
-    for reason in verdict.reasons:
-        if reason.code not in _OF_THEIR_OWN:
-            case = TestCase(word_of(reason))
-            kind = Error if reason.code == EXIT_INTERRUPTED else Failure
-            case.result = [kind(_text(reason.text), word_of(reason))]
-            found.append(case)
-    return found
+def _failed(case: TestCase, reason: ExitReason, details: Sequence[str] = ()) -> TestCase:
+    kind = Error if reason.code in (EXIT_INTERRUPTED, EXIT_UNJUDGED) else Failure
+    result = kind(_text(reason.text), _text(word_of(reason)))
+    result.text = "\n".join(map(_text, details))
+    case.result = [result]
+    return case
+
+
+def _finding(finding: Finding) -> TestCase:
+    case = TestCase(_text(finding.check))
+    case.system_out = _text(f"{finding.status}: {finding.summary}")
+    return _failed(case, finding.reason, finding.evidence.notes) if finding.exit_code and finding.reason else case
 
 
 def _threshold(threshold: ThresholdResult, duration_s: float) -> TestCase:
@@ -137,17 +153,15 @@ def _threshold(threshold: ThresholdResult, duration_s: float) -> TestCase:
     return case
 
 
-def _verified(verification: Verification | None) -> TestCase:
-    v = verification
+def _durability(v: Verification | None, finding: Finding | None) -> TestCase:
+    """CI servers track this case by its released name and failure types."""
     case = TestCase(_VERIFICATION, time=round(v.seconds, 3) if v is not None else 0.0)
-    if v is None or not (v.failed or v.judged or v.missed):
-        case.result = [Skipped("no writes were verified" if v is None else _text(verdict_line(v)))]
-    elif v.failed:
-        failure = Failure(_text(verdict_line(v)), "lost" if v.lost else "diverged" if v.diverged else "phantom")
-        failure.text = "\n".join(_text(f"{one.breach}: {one.key}") for one in v.broken[:_MOST_KEYS])
-        case.result = [failure]
-    elif v.missed:
-        case.result = [Error(_text("; ".join(part for part in (verdict_line(v), v.note) if part)), "not judged")]
+    if v is None or finding is None or not (finding.exit_code or v.judged):
+        case.result = [Skipped("no writes were verified")]
+    elif finding.exit_code:
+        kind = "lost" if v.lost else "diverged" if v.diverged else "phantom" if v.phantom else "not judged"
+        keys = [f"{one.breach}: {one.key}" for one in v.broken[:_MOST_KEYS]]
+        _failed(case, ExitReason(finding.exit_code, finding.summary, kind), [*finding.evidence.notes, *keys])
     return case
 
 

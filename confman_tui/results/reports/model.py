@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from confman_tui.cluster.elections import Election
+from confman_tui.history.finding import Finding
 from confman_tui.results.account import Account
 from confman_tui.results.files.timeline_rows import Timeline
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
@@ -91,6 +92,7 @@ class RunReport:
     facts: tuple[Fact, ...]
     warnings: tuple[str, ...]
     """Warnings about problems that make the figures less reliable, one sentence each."""
+    findings: tuple[Finding, ...]
     thresholds: Table
     series: Series | None
     story: Story | None

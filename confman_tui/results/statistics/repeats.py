@@ -9,6 +9,7 @@ from itertools import chain
 from typing import get_args
 
 from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.history.finding import worst_of_each
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.model import Measure, Repetition, ScenarioResult, Spread
 from confman_tui.results.statistics.noise import spread
@@ -65,6 +66,7 @@ def combined(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioResult:
         watch=latest.watch.with_more(earlier.watch) if latest.watch and earlier.watch else latest.watch,
         generator_bound=latest.generator_bound or earlier.generator_bound,
         outcome=replace(latest.outcome, invalid=latest.outcome.invalid or earlier.outcome.invalid),
+        findings=worst_of_each((*earlier.findings, *latest.findings)),
         thresholds=worst(earlier.thresholds, latest.thresholds),
         troubles=tuple(dict.fromkeys((*earlier.troubles, *latest.troubles))),
     )

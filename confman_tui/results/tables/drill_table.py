@@ -17,10 +17,9 @@ from confman_tui.results.formatting import (
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.statistics.drill_rounds import P95, ROUND_MEASURES, distributions, figures_of, spread_rows
 from confman_tui.results.tables.election_words import term_words
+from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table, Tone
-from confman_tui.results.tables.read_words import read_check_line
 from confman_tui.results.tables.return_words import unserved_words
-from confman_tui.results.tables.sentences import verdict_line
 from confman_tui.results.thresholds.words import threshold_line
 
 _HEADING = ("round", "fault", "node", "detect", "elect", "agree", "write", "90 %", "downtime", "return", "terms")
@@ -40,13 +39,8 @@ def drill_table(ended: DrillEnded) -> str:
     """The rounds, their spread, the verdict on the writes and on the drill, as text of at most 100 columns."""
     tables = filter(None, (rounds_table(ended.rounds), returns_table(ended.rounds)))
     head = [table.text() for table in tables] or ["no round was run"]
-    lines = []
-    if ended.verification is not None:
-        lines.append(verdict_line(ended.verification))
-        lines += [f"writes: {ended.verification.note}"] * bool(ended.verification.note)
+    lines = finding_lines([ended])
     lines += [f"{short_node(one.node)} {words}" for one in ended.availability if (words := unserved_words(one))]
-    if ended.reads_verdict is not None:
-        lines.append(read_check_line(ended.reads_verdict))
     if ended.thresholds:
         lines += ["thresholds:", *(f"  {threshold_line(threshold)}" for threshold in ended.thresholds)]
     lines.append(ended.verdict)

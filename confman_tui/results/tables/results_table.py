@@ -9,9 +9,9 @@ from confman_tui.load.failure_rows import failure_rows
 from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, wrapped
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.election_words import election_lines
+from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import WIDTH, Table
 from confman_tui.results.tables.peaks import peak_lines
-from confman_tui.results.tables.read_words import read_check_lines
 from confman_tui.results.tables.return_words import unserved_lines
 from confman_tui.results.tables.run_tables import spread_table
 from confman_tui.results.tables.sentences import (
@@ -26,7 +26,6 @@ from confman_tui.results.tables.sentences import (
     store_lines,
     timeout_note,
     users_note,
-    verdict_lines,
     watch_line,
 )
 from confman_tui.results.thresholds.words import threshold_lines
@@ -44,8 +43,7 @@ def results_table(results: Sequence[ScenarioResult]) -> str:
         lines = [
             *_notes(of_tier),
             *peak_lines(of_tier),
-            *verdict_lines(of_tier),
-            *read_check_lines(of_tier),
+            *finding_lines(of_tier),
             *election_lines(of_tier),
             *unserved_lines(of_tier),
             *threshold_lines(of_tier),

@@ -26,7 +26,7 @@ from confman_tui.results.model import ScenarioResult, ThresholdResult, Threshold
 from confman_tui.results.statistics.repeats import runs_of, spreads
 from confman_tui.results.tables.model import NO_TABLE, Pair, Table, Tone
 from confman_tui.results.tables.return_words import unserved_words
-from confman_tui.results.tables.sentences import MEASURE_WORDS, READS_WORDS, nodes_words, users_note
+from confman_tui.results.tables.sentences import MEASURE_WORDS, READS_WORDS, users_note
 from confman_tui.results.thresholds.words import GLYPHS, state_words
 from confman_tui.settings.values import size_words
 
@@ -198,7 +198,7 @@ def verification_table(v: Verification | None, name: Name = short_node) -> Table
         ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' * bool(v.late)})", "bad"),
         ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
         ("acknowledged", count(v.acknowledged) + f" ({v.by_probe:,} of the probe)" * bool(v.by_probe)),
-        ("read back", f"{v.checked:,} {nodes_words(v)}".rstrip() + f", in {seconds(v.seconds)}"),
+        ("read back", f"{v.checked:,} in {seconds(v.seconds)}"),
         ("rejected", count(v.refused)),
         ("indeterminate", f"{v.unknown:,}, {v.recovered:,} applied"),
         ("on too few nodes", v.unproven, "warn"),

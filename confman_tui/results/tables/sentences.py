@@ -5,13 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
-from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import CAUSE_WORDS, Cause, NodeOutcome
 from confman_tui.load.saturation import GeneratorBound
-from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, seconds, sensible, short_node
+from confman_tui.results.formatting import milliseconds, per_cent, rate, seconds, sensible, short_node
 from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.results.statistics.opening import opening_matters
-from confman_tui.results.statistics.repeats import added_verdicts
 from confman_tui.settings.payload_kinds import KIND_WORDS, PayloadKind
 from confman_tui.settings.scenarios import Reads
 
@@ -197,72 +195,3 @@ def store_lines(results: Sequence[ScenarioResult]) -> list[str]:
     if True in ways:
         lines.append("demo cluster: acknowledged writes are fsynced on a majority (--demo-fsync)")
     return lines
-
-
-def verdict_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """The combined verdict on acknowledged writes of all scenarios; scenarios that could not be judged get their own
-    lines, so that others don't hide them."""
-    lines = []
-    verified = [(result.name, result.verification) for result in results if result.verification is not None]
-    missed = [(name, verification) for name, verification in verified if verification.missed]
-    whole = added_verdicts(verification for _, verification in verified if not verification.missed)
-    if whole is not None:
-        lines.append(verdict_line(whole))
-        counted = sum(
-            result.outcome.writes_ok
-            for result in results
-            if result.verification is not None and not result.verification.missed
-        )
-        warm = whole.acknowledged - whole.by_probe - counted
-        if warm > 0 and any(result.warmup_s for result in results) and not any(result.repeats for result in results):
-            lines.append(f"writes: {warm:,} of them were acknowledged in the warm-up, which the results exclude")
-    lines += [verdict_line(verification, name) for name, verification in missed]
-    notes = dict.fromkeys(verification.note for _, verification in verified)
-    lines += [f"writes: {note}" for note in notes if note]
-    silent = [result.name for result in results if result.verification is None and result.outcome.writes_ok]
-    if silent:
-        lines.append(f"writes: not verified: {', '.join(silent)}")
-    return lines
-
-
-def acknowledged_words(verification: Verification) -> str:
-    """``1,742 acknowledged (7 of them the probe's)``: the scenario's own count does not include the latter."""
-    by = f" ({verification.by_probe:,} by the probe)" if verification.by_probe else ""
-    return f"{verification.acknowledged:,} acknowledged{by}"
-
-
-def nodes_words(verification: Verification) -> str:
-    """``from 3 of 3 nodes``; empty if not known (results of early versions)."""
-    v = verification
-    return f"from {v.nodes_read} of {v.nodes} node{'s' * (v.nodes != 1)}" if v.nodes else ""
-
-
-def _read_words(verification: Verification) -> str:
-    return (
-        f"{acknowledged_words(verification)}, {verification.checked:,} read back {nodes_words(verification)}".rstrip()
-    )
-
-
-def _open_words(verification: Verification) -> str:
-    """The numbers of writes without a proven result, in words; empty if there are none."""
-    v = verification
-    parts = [f", {v.unproven:,} on too few nodes"] if v.unproven else []
-    parts += [f", {v.not_caught_up:,} not caught up"] if v.not_caught_up else []
-    return "".join(parts)
-
-
-def verdict_line(verification: Verification, scenario: str = "") -> str:
-    """One verdict in words; ``scenario``: the run's name, if the line is about a single one."""
-    v = verification
-    if not (v.judged or v.missed or v.failed):
-        return f"writes: {_read_words(v)}: nothing to check"
-    of_run = f" of {one_line(scenario, 40)}" if scenario else ""
-    if not (v.judged or v.failed):
-        return f"writes{of_run}: INCONCLUSIVE: {_read_words(v)}{_open_words(v)}"
-    broken = "LOST WRITES" if v.lost else "DIVERGED WRITES" if v.diverged else "PHANTOM WRITES"
-    word = "ok" if v.passed else broken
-    diverged = f", {v.diverged:,} diverged" if v.diverged else ""
-    counts = f"{_read_words(v)}, {v.lost:,} lost{diverged}, {v.stale:,} stale{_open_words(v)}"
-    late = f" ({v.late:,} of them late)" if v.late else ""
-    more = f"{v.phantom:,} phantom{late}, {v.unknown:,} indeterminate, {v.recovered:,} applied"
-    return f"writes{of_run}: {word}: {counts}, {more}"

@@ -10,10 +10,9 @@ from confman_tui.results.statistics.curve import LEAST_POINTS, Line
 from confman_tui.results.statistics.noise import difference
 from confman_tui.results.statistics.repeats import runs_of, typical, values_of
 from confman_tui.results.statistics.series_shape import knee_of, slope_of, typical_rps, whole_points
+from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table
-from confman_tui.results.tables.read_words import read_check_lines
 from confman_tui.results.tables.run_tables import half_width
-from confman_tui.results.tables.sentences import verdict_lines
 from confman_tui.results.thresholds.words import threshold_line
 from confman_tui.settings.values import size_words
 
@@ -116,7 +115,7 @@ def series_table(series: Series) -> str:
             blocks.append(name)
         blocks.append(steps_table(series, name).text() or "nothing was measured")
     results = [result for point in series.points for result in point.results]
-    lines = [*verdict_of(series), *noise_lines(series), *verdict_lines(results), *read_check_lines(results)]
+    lines = [*verdict_of(series), *noise_lines(series), *finding_lines(results)]
     for point in series.points:
         for result in point.results:
             # "stopped early" stands in the row and below

@@ -9,6 +9,7 @@ import asyncio
 import contextlib
 from dataclasses import replace
 
+from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.downtime.gaps import WriteStream
@@ -22,15 +23,14 @@ from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.tables.read_words import short_read_check_words
 from confman_tui.results.thresholds.words import count_words
 from confman_tui.results.verdict import BOUND, in_order, of_load
 from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
+from confman_tui.session.running.conclusion import conclude
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import DrillPlan, nodes_down
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import announce, new_run, plan_for, settings_here, under_way
-from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.session.target.existing_data import refuse_writes
@@ -223,20 +223,10 @@ class LoadedCluster:
         session, run = self._session, self._run
         await self.end_load()
         self._monitor.observer.scrape_all()
-        read_check = session.cluster.read_check
-        await read_check.stop()
-        self._monitor.drain()
-        verification = await verify_run(session, run, self._monitor.stop_booking())
-        result = run.result(
-            verification,
-            session.cluster.dataset.registry_files,
-            reads_verdict=await read_check.end(DRILL_NAME),
-            ended_as_meant=not session.stop_asked.is_set(),
-            interrupted=session.interrupted,
-        )
+        result = await conclude(session, run, open_ended=True)
         self.result = run.save(result)
         session.emit(ScenarioEnded(self.result))
-        return verification if session.settings.verify.mode != "off" else None
+        return result.verification if session.settings.verify.mode != "off" else None
 
 
 async def _drill_under_load(cluster: LoadedCluster, plan: DrillPlan) -> DrillEnded:
@@ -259,14 +249,14 @@ def with_load(ended: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
         return ended
     found = of_load(load)
     said = [ended.verdict]
-    if load.reads_verdict is not None:
-        said.append(short_read_check_words(load.reads_verdict))
+    said += [f"{one.check}: {one.summary}" for one in load.findings if one.check == READS]
     doubts = [one for one in found if one.code == EXIT_WORKERS or one.word == BOUND]
     said += [one.text.removeprefix(f"{DRILL_NAME}: ") for one in doubts]
     said += [words] if (words := count_words(load.thresholds)) else []
     return replace(
         ended,
         thresholds=load.thresholds,
+        findings=(*ended.findings, *load.findings),
         reads_verdict=load.reads_verdict,
         availability=load.availability,
         verdict="; ".join(said),

@@ -6,13 +6,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from statistics import median
 
+from confman_tui.checks.durability.finding import broken_words
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, FaultKind
 from confman_tui.cluster.states import NO_ANSWER_STATES, STATE_WORDS, WELL_STATES, ClusterView, NodeView
 from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.verdict import broken_words, of_writes
+from confman_tui.results.verdict import of_writes
 from confman_tui.session.events import DrillRound
 from confman_tui.settings.scenarios import DRILL_NAME
 

@@ -13,7 +13,6 @@ from dataclasses import dataclass, replace
 
 from confman_tui.clients.bounds import time_for
 from confman_tui.clients.tls import TlsOptions
-from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import senders_for
 from confman_tui.results.model import ScenarioResult
@@ -21,9 +20,9 @@ from confman_tui.results.previous_run import KeptRun
 from confman_tui.results.statistics.repeats import combined
 from confman_tui.results.thresholds.asked import asked_of, for_run
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
+from confman_tui.session.running.conclusion import conclude
 from confman_tui.session.running.fault_conductor import faults_conducted
 from confman_tui.session.running.fault_plan import faults_of_run, schedule_words
-from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import STOPS_WITHIN_S, ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
@@ -256,17 +255,4 @@ async def _result_of(session: Session, run: ScenarioRun) -> ScenarioResult:
     cluster.incidents.load_changed()
     cluster.monitor.observer.scrape_all()
     await asyncio.sleep(AFTERMATH_S)
-    await cluster.read_check.stop()
-    cluster.monitor.drain()
-    ledger = cluster.monitor.stop_booking()
-    verification: Verification | None = None
-    if run.plan.write_share > 0:
-        # if the program is ending, this returns at once and reports that the writes were not judged
-        verification = await verify_run(session, run, ledger)
-    reads_verdict = await cluster.read_check.end(run.name)
-    return run.result(
-        verification,
-        cluster.dataset.registry_files,
-        reads_verdict=reads_verdict,
-        interrupted=session.interrupted,
-    )
+    return await conclude(session, run)

@@ -19,6 +19,7 @@ from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.core.clock import Clock
 from confman_tui.core.cores import usable_cores
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_UNWRITTEN, ExitReason
+from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
 from confman_tui.load.generator_use import UseTotals
@@ -124,6 +125,7 @@ class ScenarioRun:
         self.plan = plan
         self.entries_before = entries_before
         self.account = Account()
+        self.findings: list[Finding] = []
         self.availability = ReadAvailability(cluster.monitor.view.readable, plan.request_timeout_s)
         self.is_step = bool(stem)
         # the number of users of an open loop follows from its rate, so it is not part of the name
@@ -328,6 +330,7 @@ class ScenarioRun:
             outages=self.account.outages(began, outcome.ended),
             availability=self._nodes_availability(outcome, checked=reads_verdict is not None),
             verification=verification,
+            findings=tuple(self.findings),
             reads_verdict=reads_verdict,
             payload_kind=self.plan.payload_kind if self.plan.write_share > 0 else None,
             files=(*(str(file) for file in outcome.files), *registry),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.results.tables.read_words import age_words
+from confman_tui.checks.reads.finding import age_words
 from confman_tui.tui.charts.grid import Grid, stretches
 from confman_tui.tui.history.reads import ReadStore
 

@@ -12,6 +12,7 @@ from textual.widgets import Static
 
 from confman_tui.load.generator_use import UseTotals
 from confman_tui.results.account import account_of
+from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import (
     asked,
     count,
@@ -21,8 +22,8 @@ from confman_tui.results.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.election_words import happened_table
-from confman_tui.results.tables.model import NO_TABLE, Table
-from confman_tui.results.tables.read_words import read_check_line
+from confman_tui.results.tables.findings import findings_table
+from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.sentences import bound_line, comparison_line
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card
@@ -59,7 +60,8 @@ class DetailsDialog(Sheet):
     def show(self) -> None:
         result, bound = self._row.result, self._row.limit
         limit = bound_line(self._row.scenario.name, bound) if bound is not None else ""
-        self.write("verdict", said(*([sentence(result)] if result else []), (limit, "warn")))
+        findings = findings_of(result) if result else ()
+        self.write("verdict", said(*([sentence(result)] if result else []), (limit, "warn")), findings_table(findings))
         left, right = self.columns()
         self.write("figures", *left)
         self.write("rest", *right)
@@ -77,7 +79,7 @@ class DetailsDialog(Sheet):
             generator = replace(generator, heading=(), rows=[one[:2] for one in generator.rows])
             failed = tables.failures_table(row.failed, row.error_texts, row.requests)
             return [_so_far(row), thresholds, generator], [failed, tables.shares_table(row.per_node, name)]
-        outcome, reads = result.outcome, result.reads_verdict
+        outcome = result.outcome
         left: list[Block] = [tables.run_table(result), thresholds, tables.latency_table(result)]
         left += [tables.opening_table(result), tables.spread_table(result)]
         left += [said((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]
@@ -86,7 +88,6 @@ class DetailsDialog(Sheet):
             tables.nodes_table(result, name),
             happened_table(account_of(result, name), outcome.started),
             *(partial(card, election, self._names) for election in result.elections),
-            said((read_check_line(reads), "bad" if reads.unexplained else "plain")) if reads else NO_TABLE,
             tables.generator_table(result.generator, name),
             Table.of_pairs("Files", *(("", file) for file in result.files), notes=result.remarks),
         ]

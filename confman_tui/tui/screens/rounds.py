@@ -10,8 +10,10 @@ from textual.binding import Binding, BindingType
 from textual.containers import Container
 from textual.widgets import Static
 
+from confman_tui.results.findings import findings_of
 from confman_tui.results.graphs.of_rounds import round_graphs
 from confman_tui.results.tables.drill_table import returns_table, rounds_table
+from confman_tui.results.tables.findings import findings_table
 from confman_tui.results.tables.run_tables import verification_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars
@@ -50,7 +52,12 @@ class RoundsDialog(Sheet):
             self.write("verdict", said((f"{len(done)} of {done[-1].total if done else 0} rounds done", "plain")))
         else:
             self.write("verdict", said(sentence(ended), *((one.text, "warn") for one in ended.reasons)))
-            self.write("rest", verification_table(ended.verification, name), said((ended.verdict, "plain")))
+            self.write(
+                "rest",
+                findings_table(findings_of(ended)),
+                verification_table(ended.verification, name),
+                said((ended.verdict, "plain")),
+            )
         judged = [(str(one.number), one.election) for one in done if one.judged and one.election is not None]
         self.write("rounds", rounds_table(done, name), returns_table(done, name), partial(bars, judged))
         self.draw(round_graphs(done[-MOST_STRIPS:]))

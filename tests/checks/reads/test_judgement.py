@@ -5,12 +5,13 @@ from math import inf
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
-from confman_tui.checks.reads.judgement import Circumstances, Promise, judge
+from confman_tui.checks.reads.judgement import Promise, judge
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.linearizability import Interval, linearizable
 from confman_tui.history.operation import Operation
-from confman_tui.history.register import GARBAGE, apply, history_of
+from confman_tui.history.register import GARBAGE, NOT_READY, apply, history_of
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.every_order import fits_in_some_order
 from tests.support.operations import register_read, register_write
@@ -49,9 +50,7 @@ def test_a_read_beside_a_write_may_give_either_value(value):
 
 def test_a_stale_read_is_found_with_its_age_and_node():
     fault = Fault(FaultKind.PAUSE, A, 2.3)
-    verdict = judge(
-        WRITES, [read(2, 2.4, C), read(1, 2.4)], lambda read: Circumstances(fault, read.node != B), least_reads=1
-    )
+    verdict = judge(WRITES, [read(2, 2.4, C), replace(read(1, 2.4), revision=NOT_READY)], [fault], least_reads=1)
     (stale,) = verdict.broken
     assert verdict.linearizable is False
     assert (stale.node, stale.value, stale.newest, stale.broke, stale.fault) == (B, 1, 2, (Promise.FRESH,), fault)
@@ -141,7 +140,7 @@ def test_nothing_read_is_no_verdict():
 
 def test_a_stale_read_counts_even_where_reads_are_too_few_to_judge():
     verdict = judge(WRITES, [read(1, 4.0)])
-    assert (verdict.judged, verdict.stale) == (False, 1)
+    assert (verdict.unexplained, verdict.stale) == (True, 1)
 
 
 def test_registers_are_judged_apart():

@@ -190,16 +190,16 @@ def test_when_an_open_loops_writes_were_due_goes_over_the_wire_too():
 
 @pytest.mark.parametrize(
     "change",
-    [{0: 5}, {1: None}, {2: -1}, {2: 2**64 - 1 + 0.5}, {3: "early"}, {6: 9}, {7: "late"}],
+    [{-1: 99}, {0: 5}, {1: None}, {2: -1}, {2: 2**64 - 1 + 0.5}, {3: "early"}, {6: 9}, {7: "late"}],
 )
 def test_malformed_writes_are_refused(change):
     batch = WriteBatch()
     batch.ended(put("space", "key", 1, 1.0, 2.0, "node", WriteOutcome.UNKNOWN))
     message = batch.take(1, 0.0)
-    write: list[object] = list(message.ended[0])
+    write: list[object] = list(msgspec.structs.astuple(message.ended[0]))
     for place, value in change.items():
-        write[place] = value
-    for wrong in ({"ended": [write]}, {"ended": [write[:-1]]}, {"ended": write}, {"started": "text"}, {"run": None}):
+        write[place + 1] = value
+    for wrong in ({"ended": [write]}, {"ended": [write[:7]]}, {"ended": write}, {"started": "text"}, {"run": None}):
         with pytest.raises(ValueError):
             messages.from_worker(altered(message, **wrong))
 

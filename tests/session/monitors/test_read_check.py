@@ -7,15 +7,17 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.checks.reads.judgement import Promise, ReadsVerdict
+from confman_tui.checks.reads.finding import reads_finding
+from confman_tui.checks.reads.judgement import Promise, ReadsVerdict, check_reads
+from confman_tui.checks.recorder import HistoryRecorder
+from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.results.files.reads_files import write_reads
-from confman_tui.results.tables.read_words import read_check_words, short_read_check_words
-from confman_tui.session.events import Event, ReadsJudged, RegistersRead, ScenarioEnded
+from confman_tui.session.events import Event, RegistersRead, ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.monitors.read_check import ReadCheck
 from confman_tui.settings.resolution import resolve
@@ -32,6 +34,7 @@ class Registers:
     def __init__(self):
         self.run_ids: list[str] = []
         self.stopped = 0
+        self.book = HistoryRecorder()
         self.view = ClusterView(1.0, (NodeView(A, NodeState.LEADER), NodeView(B, NodeState.NOT_READY)), A, 1)
         self.on_register: Callable[[Operation], None] = lambda operation: None
 
@@ -53,6 +56,10 @@ def check_of(flags, faults=()):
     settings = resolve("bench", flags, {}, None, None).settings
     registers, events = Registers(), list[Event]()
     return ReadCheck(settings, registers, lambda: faults, events.append, lambda: 50.0), registers, events  # type: ignore[arg-type]
+
+
+async def verdict_of(check, registers):
+    return check_reads(RunHistory(registers.book.take_log(), check._faults())) if await check.stop() else None
 
 
 def write(value, start):
@@ -80,9 +87,9 @@ async def test_reads_are_checked_in_drills_and_where_it_is_asked_for(flags, scen
     check, registers, events = check_of(flags)
     check.begin(scenario)
     assert len(registers.run_ids) == wanted
-    assert (await check.end(scenario) is not None) is wanted
+    assert (await verdict_of(check, registers) is not None) is wanted
     assert registers.stopped == wanted
-    assert len(events) == wanted
+    assert events == []
 
 
 async def test_a_stale_read_is_shown_at_once_and_judged_at_the_end():
@@ -98,14 +105,13 @@ async def test_a_stale_read_is_shown_at_once_and_judged_at_the_end():
     assert shown.first == shown.oldest
     assert shown.first is not None
     assert (shown.first.node, shown.first.fault, shown.first.ready) == (B, fault, False)
-    verdict = await check.end("write-10u")
+    verdict = await verdict_of(check, registers)
     assert verdict is not None
     assert (verdict.stale, verdict.reads, verdict.refused, verdict.stale_by_node) == (1, 2, 1, {B: 1})
-    assert verdict.note == "1 of 1 registers had fewer than 20 reads: too few to check"
-    assert isinstance(events[-1], ReadsJudged)
+    assert verdict.unexplained
     check.begin("write-10u")
     assert len(set(registers.run_ids)) == 2, "no run writes another's registers"
-    again = await check.end("write-10u")
+    again = await verdict_of(check, registers)
     assert again is not None
     assert again.reads == 0
 
@@ -133,7 +139,7 @@ async def test_a_read_after_a_fault_is_over_belongs_to_it_for_a_while_and_longer
         check.begin("write-10u")
         for operation in (write(1, 1.0), write(2, 2.0), read(1, at)):
             registers.on_register(operation)
-        verdict = await check.end("write-10u")
+        verdict = await verdict_of(check, registers)
         assert verdict is not None
         assert (verdict.broken[0].fault is not None) is known
 
@@ -144,7 +150,7 @@ async def test_a_run_that_broke_down_has_its_registers_dropped():
     check.drop()
     registers.on_register(read(1, 1.0))
     assert registers.stopped == 1
-    assert await check.end("write-10u") is None
+    assert await verdict_of(check, registers) is None
     assert events == []
 
 
@@ -169,23 +175,15 @@ def test_only_strict_makes_a_read_that_no_order_explains_a_failure(verdict, stri
     assert reasons.code == code
 
 
-def test_the_verdict_in_words():
-    unready = replace(UNEXPLAINED, stale_unready=1)
-    assert read_check_words(unready) == (
-        "100 read, 2 stale (up to 0.50 ± 0.01 s, :6200 2, 1 while not ready): not linearizable"
+def test_the_finding():
+    unready = reads_finding(replace(UNEXPLAINED, stale_unready=1, read_your_writes_broken=1))
+    assert (unready.status, unready.reason) == ("warning", None)
+    assert unready.summary == (
+        "not linearizable, 100 read, 2 stale (up to 0.50 ± 0.01 s old, 2 from :6200, 1 while not ready), "
+        "1 read-your-writes violation"
     )
-    assert read_check_words(UNEXPLAINED) == "100 read, 2 stale (up to 0.50 ± 0.01 s, :6200 2): not linearizable"
-    assert short_read_check_words(UNEXPLAINED) == "2 stale reads, up to 0.50 ± 0.01 s old"
-    few = ReadsVerdict(reads=5, refused=3, registers=1, note="too few")
-    assert read_check_words(few) == "5 read, 3 without an answer, none stale: inconclusive (too few)"
-    assert short_read_check_words(few) == "reads inconclusive"
-    wrong = ReadsVerdict(
-        reads=30, registers=1, linearizable=False, wrong=1, monotonic_broken=2, read_your_writes_broken=1
-    )
-    assert read_check_words(wrong) == (
-        "30 read, none stale, 1 read-your-writes violation(s), 2 monotonic-read violation(s), 1 returned a value that "
-        "was never written: not linearizable"
-    )
+    few = reads_finding(ReadsVerdict(reads=5, refused=3, registers=1, note="too few"), strict=True)
+    assert (few.summary, few.reason.word) == ("undecided, 5 read, 0 stale, 3 unanswered; too few", "reads undecided")
 
 
 async def test_each_broken_read_has_a_row(tmp_path):
@@ -193,7 +191,7 @@ async def test_each_broken_read_has_a_row(tmp_path):
     check.begin("write-10u")
     for operation in STALE:
         registers.on_register(operation)
-    verdict = await check.end("write-10u")
+    verdict = await verdict_of(check, registers)
     path = write_reads(tmp_path, "small", "write-10u", verdict)
     assert path is not None
     heading, row = path.read_text().splitlines()

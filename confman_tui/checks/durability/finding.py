@@ -1,0 +1,42 @@
+"""The finding of the durability check."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from confman_tui.history.finding import Finding, Status
+from confman_tui.history.write_verdict import Verification
+
+CHECK = "durability"
+
+
+def durability_finding(v: Verification) -> Finding:
+    """What the read-back of a run's writes shows."""
+    nodes = f" from {v.nodes_read} of {v.nodes} node{'s' * (v.nodes != 1)}" * bool(v.nodes)
+    counts = f"{v.acknowledged:,} acknowledged, {v.checked:,} read back{nodes}"
+    more = {"stale": v.stale, "on too few nodes": v.unproven, "not caught up": v.not_caught_up, "late": v.late}
+    counts += "".join(f", {count:,} {what}" for what, count in more.items() if count)
+    counts += f"; {v.unknown:,} indeterminate, {v.recovered:,} applied" * bool(v.unknown)
+    note = f"; {v.note}" * bool(v.note)
+    if v.failed:
+        brief = broken_words(v).partition(", ")[0].replace("acknowledged ", "").replace(" on a node for good", "")
+        finding = Finding(CHECK, Status.FAILED, f"{broken_words(v)} ({counts}){note}", brief=brief)
+    elif v.missed:
+        summary = f"acknowledged writes could not be checked: {v.note or 'nothing was read back'} ({counts})"
+        finding = Finding(CHECK, Status.INCONCLUSIVE, summary, brief="writes not judged")
+    elif v.judged:
+        finding = Finding(CHECK, Status.WARNING if v.stale or v.without else Status.PASSED, f"0 lost ({counts}){note}")
+    else:
+        return Finding(CHECK, Status.WARNING, v.note or "no acknowledged write to check")
+    names = ("acknowledged", "checked", "lost", "diverged", "phantom")
+    return replace(finding, metrics={name: getattr(v, name) for name in names})
+
+
+def broken_words(v: Verification) -> str:
+    """The violations, the worst first."""
+    found = [
+        (v.lost, "acknowledged write", " lost"),
+        (v.diverged, "acknowledged write", " different on a node for good"),
+    ]
+    found += [(v.phantom, "refused write", " present")]
+    return ", ".join(f"{count:,} {what}{'s' * (count != 1)}{how}" for count, what, how in found if count)

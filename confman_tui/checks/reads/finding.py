@@ -1,0 +1,52 @@
+"""The finding of the reads check, and the text for a single stale read."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from confman_tui.checks.reads.judgement import Promise, ReadsVerdict, StaleRead
+from confman_tui.clients.node_names import short_names
+from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
+from confman_tui.history.finding import Finding, Status
+
+CHECK = "reads"
+
+
+def reads_finding(v: ReadsVerdict, *, strict: bool = False) -> Finding:
+    """Only ``strict`` fails a run: Confman and serializable reads don't promise linearizability."""
+    parts = [f"{v.reads:,} read", f"{v.stale:,} stale"]
+    if v.stale:
+        nodes = short_names(tuple(v.stale_by_node))
+        about = [f"up to {age_words(v.oldest_s, v.oldest_uncertainty_s)} old"] * bool(v.oldest_s)
+        about += [f"{count:,} from {nodes[node]}" for node, count in v.stale_by_node.items()]
+        about += [f"{v.stale_unready:,} while not ready"] * bool(v.stale_unready)
+        parts[-1] += f" ({', '.join(about)})"
+    violations = {"read-your-writes": v.read_your_writes_broken, "monotonic-read": v.monotonic_broken}
+    parts += [f"{count:,} {what} violation{'s' * (count != 1)}" for what, count in violations.items() if count]
+    parts += [f"{v.wrong:,} returned a value that was never written"] * bool(v.wrong)
+    parts += [f"{v.refused:,} unanswered"] * bool(v.refused)
+    order = "not linearizable" if v.unexplained else "linearizable" if v.judged else "undecided"
+    summary = f"{order}, {', '.join(parts)}" + f"; {v.note}" * bool(v.note)
+    finding = Finding(CHECK, Status.WARNING, summary, metrics={"reads": v.reads, "stale": v.stale})
+    if v.unexplained and strict:
+        return replace(finding, status=Status.FAILED, exit_code=EXIT_UNEXPLAINED_READ, brief="reads unexplained")
+    if v.judged and not v.unexplained:
+        return replace(finding, status=Status.PASSED)
+    return replace(finding, brief="reads undecided" * strict)
+
+
+def age_words(age_s: float | None, uncertainty_s: float) -> str:
+    """``0.45 ± 0.01 s``."""
+    return "" if age_s is None else f"{age_s:.2f} ± {max(0.01, uncertainty_s):.2f} s"
+
+
+def stale_words(stale: StaleRead, node: str) -> str:
+    """Describe a read that broke a guarantee; ``node``: the name of the node that answered."""
+    if Promise.WRITTEN in stale.broke:
+        return f"{node} returned a value that was never written"
+    whose = "this" if stale.fault is not None and stale.fault.node == stale.node else "another"
+    during = f", {stale.fault.kind} of {whose} node" if stale.fault is not None else ""
+    during += "" if stale.ready else ", not ready"
+    if stale.age_s is not None:
+        return f"stale read from {node}: {age_words(stale.age_s, stale.uncertainty_s)} old{during}"
+    return f"{node} returned an older value than before{during}"

@@ -1,0 +1,48 @@
+"""All findings of a result.
+
+Durability, reads and downtime follow from fields that every release has saved, so older runs have these findings too,
+and their counts add up over repeats and late phantoms. Of a stored finding of theirs, only the evidence is used.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from confman_tui.checks.downtime import downtime_finding
+from confman_tui.checks.durability.finding import durability_finding
+from confman_tui.checks.reads.finding import reads_finding
+from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
+from confman_tui.history.finding import Finding, worst_of_each
+from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.statistics.repeats import added_reads, added_verdicts
+
+Ended = ScenarioResult | DrillEnded | Series
+
+
+def findings_of(*ended: Ended) -> tuple[Finding, ...]:
+    """One finding per check over all of these; it is never better than that of any one of them."""
+    runs = [run for one in ended for run in _runs(one)]
+    stored = {one.check: one for one in worst_of_each(one for run in runs for one in run.findings)}
+    derived = worst_of_each(one for some in (*([run] for run in runs), runs) for one in _derived(some))
+    return (*(replace(one, evidence=stored.pop(one.check, one).evidence) for one in derived), *stored.values())
+
+
+def _runs(ended: Ended) -> Sequence[ScenarioResult | DrillEnded]:
+    return [run for point in ended.points for run in point.results] if isinstance(ended, Series) else [ended]
+
+
+def _derived(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:
+    if (verification := added_verdicts(run.verification for run in runs)) is not None:
+        yield durability_finding(verification)
+    if (reads := added_reads(run.reads_verdict for run in runs)) is not None:
+        yield reads_finding(reads, strict=any(map(_strict, runs)))
+    scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
+    if any(run.outages or (run.watch and run.outcome.writes_ok) for run in scenarios):
+        yield downtime_finding([outage.seconds for run in scenarios for outage in run.outages])
+
+
+def _strict(run: ScenarioResult | DrillEnded) -> bool:
+    if isinstance(run, DrillEnded):
+        return any(reason.code == EXIT_UNEXPLAINED_READ for reason in run.reasons)
+    return run.strict_reads

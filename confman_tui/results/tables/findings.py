@@ -1,0 +1,36 @@
+"""Findings as lines and tables, whatever their check."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from confman_tui.history.finding import Finding, Status
+from confman_tui.results.findings import Ended, findings_of
+from confman_tui.results.formatting import one_line
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.tables.model import Table, Tone
+
+GLYPHS = {Status.PASSED: "✓", Status.WARNING: "▲", Status.INCONCLUSIVE: "?", Status.FAILED: "✗"}
+_TONES: dict[Status, Tone] = {Status.PASSED: "good", Status.FAILED: "bad"}
+
+
+def finding_line(finding: Finding, scenario: str = "") -> str:
+    """``durability passed: 0 lost (…)``."""
+    return one_line(f"{finding.check}{f' of {scenario}' * bool(scenario)} {finding.status}: {finding.summary}", 600)
+
+
+def finding_lines(results: Sequence[Ended]) -> list[str]:
+    """One line per check. Among several scenarios, one that fails a check or leaves it open gets its own line."""
+    named = [one for one in results if isinstance(one, ScenarioResult) and len(results) > 1]
+    bad = [(finding, one.name) for one in named for finding in findings_of(one) if finding.exit_code]
+    return [
+        f"{GLYPHS[finding.status]} {finding_line(finding, name)}"
+        for whole in findings_of(*results)
+        for finding, name in [pair for pair in bad if pair[0].check == whole.check] or [(whole, "")]
+    ]
+
+
+def findings_table(findings: Sequence[Finding]) -> Table:
+    """A row per check."""
+    rows = [(f"{GLYPHS[one.status]} {one.check}", f"{one.status}: {one.summary}") for one in findings]
+    return Table("Checks", (), rows, texts=2, tones=[_TONES.get(one.status, "warn") for one in findings])

@@ -1,0 +1,45 @@
+"""The end of every run and drill: from its operations to its result."""
+
+from __future__ import annotations
+
+import asyncio
+
+from confman_tui.checks.reads.finding import reads_finding
+from confman_tui.checks.reads.judgement import check_reads
+from confman_tui.checks.registry import run_checks
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.results.model import ScenarioResult
+from confman_tui.session.events import CheckEnded
+from confman_tui.session.running.write_check import verify_run
+from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.session import Session
+
+
+async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = False) -> ScenarioResult:
+    """Close the run's history, read its writes back and run the checks. To be called when the load has ended.
+
+    ``open_ended``: the run has no duration, so it was not stopped early unless the user stopped it.
+    """
+    cluster, outcome = session.cluster, run.outcome
+    assert outcome is not None
+    has_registers = await cluster.read_check.stop()
+    cluster.monitor.drain()
+    log, started = cluster.monitor.stop_booking(), outcome.started - run.plan.warmup_s
+    history = RunHistory(log, tuple(cluster.incidents.faults), started, outcome.ended, run.plan.access.system)
+    # if the program is ending, this returns at once and reports that the writes were not checked
+    verification = await verify_run(session, run, log) if run.plan.write_share > 0 else None
+    # checks may compute for seconds, which must not block the session
+    findings = await asyncio.to_thread(run_checks, history)
+    reads = await asyncio.to_thread(check_reads, history) if has_registers else None
+    if reads is not None:
+        findings.append(reads_finding(reads, strict=session.settings.check_reads == "strict"))
+    for finding in findings:
+        session.emit(CheckEnded(run.name, finding))
+    run.findings += findings
+    return run.result(
+        verification,
+        cluster.dataset.registry_files,
+        reads_verdict=reads,
+        ended_as_meant=open_ended and not session.stop_asked.is_set(),
+        interrupted=session.interrupted,
+    )
