@@ -24,6 +24,7 @@ from confman_tui.settings.setting import (
     REPLAY,
     REPORT,
     RUNS,
+    STATUS,
     SWEEP,
     WATCH,
     WATCHES,
@@ -120,13 +121,18 @@ def _run(resolved: Resolved) -> int:
         write_result(results_only(settings.output_dir, as_json=settings.json))
         return errors.EXIT_OK
     check_threads(_THREADS + _THREADS_OF_CHILD * (settings.workers + settings.demo * settings.demo_nodes))
-    if settings.headless or settings.command in (CLEAN, DRILL, SWEEP) or (settings.command == WATCH and settings.json):
+    if (
+        settings.headless
+        or settings.command in (CLEAN, DRILL, STATUS, SWEEP)
+        or (settings.command == WATCH and settings.json)
+    ):
         from confman_tui import headless
 
         front_ends = {
             CLEAN: headless.run_clean,
             DRILL: headless.run_drill,
             SWEEP: headless.run_sweep,
+            STATUS: headless.run_status,
             WATCH: headless.run_watch,
         }
         return front_ends.get(settings.command, headless.run_headless)(settings, make_demo)

@@ -36,6 +36,7 @@ from confman_tui.session.events import (
     Event,
     FactObserved,
     LeftoversFound,
+    Level,
     NoticeGiven,
     Phase,
     PhaseChanged,
@@ -52,8 +53,9 @@ from confman_tui.session.running.series import run_sweep as run_session_sweep
 from confman_tui.session.session import Session
 from confman_tui.session.target.connection import MakeDemo
 from confman_tui.session.target.leftovers import in_use, nothing_to_remove
+from confman_tui.session.watch.status import print_status
 from confman_tui.session.watch.watch_lines import last_line
-from confman_tui.session.watch.watch_lines import line_of as watch_line_of
+from confman_tui.session.watch.watch_lines import lines_of as watch_lines_of
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
 
@@ -333,7 +335,7 @@ class JsonLines(Printer):
 
     def __call__(self, event: Event) -> None:
         """Print the event, if it is news."""
-        if (line := watch_line_of(event, now())) is not None:
+        for line in watch_lines_of(event, now()):
             self.write(line)
 
     def write(self, line: dict[str, Any]) -> None:
@@ -364,6 +366,20 @@ def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
             write_result(session.headline())
 
     return _run(settings, make_demo, work, lines)
+
+
+class WarningsOnly(Printer):
+    """Prints no progress."""
+
+    def __call__(self, event: Event) -> None:
+        """Print the event if it is a warning or an error."""
+        if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
+            super().__call__(event)
+
+
+def run_status(settings: Settings, make_demo: MakeDemo) -> int:
+    """Print the cluster's health. Returns the exit code."""
+    return _run(settings, make_demo, lambda session, _: print_status(session), WarningsOnly(sys.stderr))
 
 
 def run_clean(settings: Settings, make_demo: MakeDemo) -> int:

@@ -83,6 +83,7 @@ def parse_answer(
         leader=leader,
         term=None if said.proxy else said.term,
         own_name=said.member,
+        vitals=said.vitals,
         identity=said.identity,
         learner=said.learner,
         proxy=said.proxy,

@@ -11,6 +11,7 @@ from enum import StrEnum
 
 from confman_tui.clients.poll_kind import PollKind as PollKind
 from confman_tui.cluster.membership import Membership
+from confman_tui.systems.vitals import Vitals
 
 OTHER_CLUSTER = "belongs to a different cluster"
 """The `Poll.detail` of such a node."""
@@ -44,6 +45,7 @@ class Poll:
     """This and the next two: see `confman_tui.systems.interface.Status`."""
     learner: bool = False
     proxy: bool = False
+    vitals: Vitals | None = None
 
 
 class NodeState(StrEnum):

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from copy import copy
 
 from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, Fact, NodeState
 
 MAX_MEMBER_CHANGES = 1000
@@ -28,16 +29,18 @@ class Watched:
         """That of the latest spurious election."""
         self.member_changes: tuple[Fact, ...] = ()
         """The latest changes of the membership."""
+        self.health = HealthRecord()
         self._without_s = 0.0
         self._without_since: float | None = None
         """Since when nobody leads; None while a node does."""
-        self._causes: dict[float, ElectionCause] = {}
+        self.causes: dict[float, ElectionCause] = {}
         """Of each election, by its origin: measured again, it counts once."""
 
     def copy(self) -> Watched:
         """An independent copy."""
         kept = copy(self)
-        kept._causes = dict(self._causes)
+        kept.causes = dict(self.causes)
+        kept.health = self.health.copy()
         return kept
 
     def take(self, news: ClusterView | Fact | Election) -> None:
@@ -51,12 +54,12 @@ class Watched:
                 self._without_since = next(lost, None) or news.at
             case ClusterView(leader=str()) if self._without_since is not None:
                 seconds = max(0.0, (news.leader_since or news.at) - self._without_since)
+                self._without_since = None  # first, so that Prometheus' thread never counts this period twice
                 self._without_s, self.longest_s = self._without_s + seconds, max(self.longest_s, seconds)
-                self._without_since = None
             case Fact(kind) if kind.changes_membership:
                 self.member_changes = (*self.member_changes, news)[-MAX_MEMBER_CHANGES:]
             case Election() if not news.stalled:
-                self._causes[news.origin] = news.cause or ElectionCause.UNKNOWN
+                self.causes[news.origin] = news.cause or ElectionCause.UNKNOWN
                 self.evidence = news.evidence if news.cause is ElectionCause.SPURIOUS else self.evidence
         if isinstance(news, ClusterView):
             self.began, self.view = self.began or news.at, news
@@ -65,7 +68,7 @@ class Watched:
     @property
     def elections(self) -> Mapping[ElectionCause, int]:
         """The number of elections by cause."""
-        counts = Counter(self._causes.values())
+        counts = Counter(self.causes.values())
         return {cause: counts[cause] for cause in ElectionCause}
 
     def without_leader_s(self, now: float) -> float:

@@ -19,6 +19,7 @@ EXIT_UNEXPLAINED_READ = 10
 EXIT_UNJUDGED = 11
 EXIT_UNWRITTEN = 12
 EXIT_LEFT = 13
+EXIT_UNHEALTHY = 14
 EXIT_CRASH = 70
 """EX_SOFTWARE of sysexits.h."""
 EXIT_INTERRUPTED = 130
@@ -38,6 +39,7 @@ EXIT_CODES = {
     EXIT_UNJUDGED: "acknowledged writes could not be checked: stopped, nodes gone, or none acknowledged",
     EXIT_UNWRITTEN: "results could not be written",
     EXIT_LEFT: "benchmark data could not be removed from the cluster",
+    EXIT_UNHEALTHY: "status: the cluster is degraded or unavailable; watch: an alarm blocked writes",
     EXIT_CRASH: "internal error",
     EXIT_INTERRUPTED: "interrupted; results so far are saved, the data is cleaned",
 }
@@ -45,7 +47,7 @@ EXIT_CODES = {
 
 EXIT_ORDER = (
     *(EXIT_CRASH, EXIT_INTERRUPTED, EXIT_LOST, EXIT_USAGE, EXIT_NO_CLUSTER, EXIT_UNEXPLAINED_READ, EXIT_UNWRITTEN),
-    *(EXIT_WORKERS, EXIT_UNJUDGED, EXIT_UNAVAILABLE, EXIT_THRESHOLD, EXIT_WORSE),
+    *(EXIT_WORKERS, EXIT_UNJUDGED, EXIT_UNHEALTHY, EXIT_UNAVAILABLE, EXIT_THRESHOLD, EXIT_WORSE),
     *(EXIT_GENERATOR_BOUND, EXIT_NO_SUCCESS, EXIT_LEFT),
 )
 """If several apply, the first of these is used."""

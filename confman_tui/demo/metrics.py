@@ -1,5 +1,5 @@
 """A demo node's metrics, served at ``/metrics`` under Confman's names: transitions, rounds of heartbeats and pre-votes,
-flushes with ``--demo-fsync``, and bytes removed from the journal."""
+commits, fsyncs with ``--demo-fsync``, and bytes removed from the journal."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ _HELP: Final = {
     names.HEARTBEATS: "Heartbeat Broadcasting Time",
     names.FLUSHES: "Amount of Time Required to Write Committed Log Entries to Disk",
     names.DELETED: "Number of Bytes Removed from Disk",
+    names.COMMITS: "Number of Log Entries Committed",
     names.RESPONSES: "Response Time",
 }
 
@@ -73,7 +74,7 @@ class NodeMetrics:
         """This much was removed from the journal because a snapshot holds it."""
         self._histograms[names.DELETED].add(size_bytes)
 
-    def exposition(self, name: str, addresses: Mapping[str, str]) -> str:
+    def exposition(self, name: str, addresses: Mapping[str, str], commits: int = 0) -> str:
         """All metrics in Prometheus' text format; ``name`` is this node's, ``addresses`` are all nodes' base URLs."""
         server = f'dotnext_raft_server_address="{addresses[name]}/"'
         raft, log = f'otel_scope_name="{_SERVER}",{server}', f'otel_scope_name="{_LOG}"'
@@ -84,6 +85,8 @@ class NodeMetrics:
         ]
         for family, histogram in sorted(self._histograms.items()):
             lines += _family(family, "histogram", histogram.lines(family, raft if family == names.HEARTBEATS else log))
+        if commits:
+            lines += _family(names.COMMITS, "counter", [f"{names.COMMITS}{{{log}}} {commits}"])
         if self._responses:
             lines += _family(names.RESPONSES, "histogram", self._response_lines(addresses))
         for family, count in sorted(self._transitions.items()):

@@ -150,7 +150,7 @@ class RaftNode:
 
     def exposition(self, addresses: Mapping[str, str]) -> str:
         """What it measures of itself, in Prometheus' text format. ``addresses``: each node's base URL by its name."""
-        return self._metrics.exposition(self._settings.name, addresses)
+        return self._metrics.exposition(self._settings.name, addresses, self.applied)
 
     @property
     def _serving(self) -> bool:

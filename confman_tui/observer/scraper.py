@@ -16,6 +16,7 @@ from confman_tui.clients.http_failures import classify
 from confman_tui.clients.light_transport import LightTransport
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.metrics.exposition import ExpositionError, parse
+from confman_tui.clients.metrics.health import HealthReader
 from confman_tui.clients.metrics.totals import NodeTotals
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.clock import Clock
@@ -34,6 +35,10 @@ TIMEOUT_S: Final = 1.0
 class _NoMetricsError(Exception):
     """The node's answer has no metrics; the message continues a sentence that starts with the node's name."""
 
+    def __init__(self, text: str, hint: str = "") -> None:
+        super().__init__(text)
+        self.hint = hint
+
 
 class _NodeScraper:
     """Scrapes one node, each time over a new connection, since servers close connections that are idle for seconds."""
@@ -43,6 +48,7 @@ class _NodeScraper:
     ) -> None:
         self.node = node
         self._metrics = metrics
+        self._health = HealthReader(metrics)
         self._identity = identity
         self._headers = {"Accept": "text/plain", "Accept-Encoding": "identity", "Connection": "close"}
         self.busy = False
@@ -71,7 +77,8 @@ class _NodeScraper:
             totals = parse(body, self._metrics.series)
         except (ExpositionError, _NoMetricsError) as error:
             self.has_metrics, self._before = False, None
-            return NodeScrape(self.node, self._clock(), str(error))
+            hint = error.hint if isinstance(error, _NoMetricsError) else ""
+            return NodeScrape(self.node, self._clock(), str(error), hint=hint)
         except TimeoutError:
             return NodeScrape(self.node, self._clock(), "timed out")
         except Exception as error:
@@ -79,7 +86,8 @@ class _NodeScraper:
             return NodeScrape(self.node, self._clock(), classify(error)[1])
         self.has_metrics = True
         before, self._before = self._before, (began, totals)
-        return NodeScrape(self.node, ended, activity=totals.since(before[1], before[0], ended) if before else None)
+        activity = totals.since(before[1], before[0], ended) if before else None
+        return NodeScrape(self.node, ended, activity=activity, health=self._health.read(body, totals.flushes, ended))
 
     async def _ask(self) -> bytes:
         """The body of its answer. Raises _NoMetricsError, TimeoutError, httpx.HTTPError."""
@@ -90,7 +98,8 @@ class _NodeScraper:
             self._headers = {**self._identity, **self._headers}
             return await self._ask()
         if response.status_code != 200:
-            raise _NoMetricsError(f"answers {response.status_code} at {self._metrics.path}")
+            hint = self._metrics.health.hints.get(response.status_code, "")
+            raise _NoMetricsError(f"answers {response.status_code} at {self._metrics.path}", hint)
         if compression := compression_of(response.headers):
             raise _NoMetricsError(f"sent an unrequested compressed response ({compression})")
         body = b"".join(response.iter_raw())

@@ -23,6 +23,7 @@ from confman_tui.results.cluster_events import (
     ElectionMeasured,
     FactObserved,
     FaultCaused,
+    HealthChanged,
     ReturnMeasured,
     WindowClosed,
     WritesAcknowledged,
@@ -88,6 +89,8 @@ class Account:
                 self._supersede(window)
             case WritesAcknowledged():
                 self._acknowledged(event)
+            case HealthChanged(health):
+                self.watched.health.take(health)
             case FactObserved(fact):
                 self.roles.take(fact)
                 self.watched.take(fact)

@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.faults.node_return import NodeReturn
 
@@ -21,6 +22,17 @@ class ClusterChanged:
     """The last delay of a timer on the session's own loop, in seconds."""
     news: bool = True
     """Whether the leader, a term or a state has changed since the previous event, and not only latencies."""
+
+
+@dataclass(frozen=True, slots=True)
+class HealthChanged:
+    """The cluster's health was assessed."""
+
+    health: ClusterHealth
+    news: bool = True
+    """Whether a finding or a role has changed since the previous event, and not only numbers."""
+    raised: tuple[HealthFinding, ...] = ()
+    cleared: tuple[HealthFinding, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,5 +88,12 @@ class ReturnMeasured:
 
 
 ClusterEvent = (
-    ClusterChanged | FactObserved | WritesAcknowledged | WindowClosed | FaultCaused | ElectionMeasured | ReturnMeasured
+    ClusterChanged
+    | HealthChanged
+    | FactObserved
+    | WritesAcknowledged
+    | WindowClosed
+    | FaultCaused
+    | ElectionMeasured
+    | ReturnMeasured
 )

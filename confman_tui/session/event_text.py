@@ -13,6 +13,7 @@ from enum import StrEnum
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import reads_finding, stale_words
 from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.cluster.health.model import HealthFinding, Problem, Severity
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.faults.node_return import NodeReturn
 from confman_tui.history.finding import Finding, Status
@@ -51,6 +52,7 @@ from confman_tui.session.events import (
     FactObserved,
     FaultCaused,
     GeneratorLimitReached,
+    HealthChanged,
     LateWritesFound,
     LeftoversFound,
     Level,
@@ -106,6 +108,8 @@ def line_of(event: Event, name: Name, known: Collection[float], now: float) -> E
     match event:
         case FactObserved(fact):
             return _fact(fact, name)
+        case HealthChanged():
+            return _health(event)
         case FaultCaused(fault):
             return EventLine(fault.at, "⚑", fault_words(fault, name), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:
@@ -294,3 +298,20 @@ def _round(ended: DrillRound, name: Name, now: float) -> EventLine:
         f"{head}: {formatting.short_seconds(gap)} write downtime" if gap is not None else f"{head}: no write downtime"
     )
     return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if ended.no_return else Level.INFO)
+
+
+def _health(event: HealthChanged) -> EventLine | None:
+    """The findings that no other event reports."""
+    unlisted = {member.name for member in event.health.members if member.endpoint is None}
+
+    def logged(finding: HealthFinding) -> bool:
+        kinds = (Problem.ALARM, Problem.QUOTA, Problem.SLOW_FSYNC, Problem.LAG, Problem.NO_METRICS)
+        return finding.kind in kinds or finding.subject in unlisted
+
+    raised = list(filter(logged, event.raised))
+    texts = [f"{'; '.join(finding.text for finding in raised)}. {raised[0].advice}"] if raised else []
+    texts += [f"Cleared: {finding.text}." for finding in event.cleared if logged(finding)]
+    if not raised or raised[0].severity is Severity.INFO:
+        return EventLine(event.health.at, "·", " ".join(texts), Topic.CLUSTER) if texts else None
+    glyph, level = ("✗", Level.ERROR) if raised[0].severity is Severity.CRITICAL else ("▲", Level.WARNING)
+    return EventLine(event.health.at, glyph, " ".join(texts), Topic.PROBLEMS, level)

@@ -21,6 +21,7 @@ from confman_tui.results.cluster_events import ClusterChanged as ClusterChanged
 from confman_tui.results.cluster_events import ElectionMeasured as ElectionMeasured
 from confman_tui.results.cluster_events import FactObserved as FactObserved
 from confman_tui.results.cluster_events import FaultCaused as FaultCaused
+from confman_tui.results.cluster_events import HealthChanged as HealthChanged
 from confman_tui.results.cluster_events import ReturnMeasured as ReturnMeasured
 from confman_tui.results.cluster_events import WindowClosed as WindowClosed
 from confman_tui.results.cluster_events import WritesAcknowledged as WritesAcknowledged
@@ -377,6 +378,7 @@ class NoticeGiven:
 Event = (
     PhaseChanged
     | ClusterChanged
+    | HealthChanged
     | WatchModeChanged
     | MetricsScraped
     | FactObserved

@@ -12,7 +12,7 @@ from confman_tui.settings.fault_means import FLAGS, UNDOING, FaultMeans
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.origins import Draft, Origin, Rank
-from confman_tui.settings.setting import BENCH, DEMO, DRILL, EXPORT, REPORT, RUNS, SWEEP, WORKER
+from confman_tui.settings.setting import BENCH, DEMO, DRILL, EXPORT, MONITORING, REPORT, RUNS, STATUS, SWEEP, WORKER
 from confman_tui.systems import CONFMAN, ETCD
 
 _DEMO_FLAGS = ("etcd", "demo-nodes", "demo-ports", "demo-election-timeout", "demo-data", "demo-fsync")
@@ -110,6 +110,14 @@ def _settle_cluster(draft: Draft) -> None:
         return
     if draft.command == WORKER:
         return  # for a worker, the nodes only limit where it may send
+    if draft.command in MONITORING and draft.values["demo"] and not draft.typed("demo"):
+        # A setting that was meant for benchmarks must not make a health check report on a demo cluster.
+        draft.use_default("demo", draft.rank("demo"), f"{draft.command} takes --demo only as a flag")
+    if draft.command == STATUS:
+        draft.values["reports"] = ()
+        if draft.rank("poll-timeout") is Rank.DEFAULT:
+            draft.values["poll_timeout_s"] = 1.5
+            draft.origins["poll-timeout"] = Origin(Rank.DEFAULT, "default of status, which times no election", "1.5s")
     if not draft.values["demo"]:
         # Nodes from a source of higher rank mean another cluster than the entry's.
         if draft.values["nodes"] is not None and Rank.DEFAULT is not draft.rank("host") < draft.rank("nodes"):
@@ -210,7 +218,7 @@ def _settle_seed(draft: Draft) -> None:
 def _settle_steps(draft: Draft, name: str, steps: str) -> None:
     setting = BY_NAME[name]
     given = draft.values[setting.field] or ()
-    if len(given) > 1 and draft.command in (DRILL, SWEEP):
+    if len(given) > 1 and draft.command in (*MONITORING, DRILL, SWEEP):
         if draft.typed(name):
             raise UsageError(f"--{name}: a {draft.command} takes one value; several make a series of runs")
         # A series set in the environment or the file does not apply here.

@@ -11,13 +11,14 @@ from confman_tui.settings import values
 
 BENCH, DEMO, CLEAN, DRILL, SWEEP, WORKER = "bench", "demo", "clean", "drill", "sweep", "worker"
 RUNS, COMPARE, REPORT, REPLAY, EXPORT = "runs", "compare", "report", "replay", "export"
-WATCH = "watch"
+STATUS, WATCH = "status", "watch"
 """The commands: the benchmark itself (no word on the command line), and the subcommands."""
 SUBCOMMANDS = {
     DEMO: "run the demo cluster alone, in the foreground, until ^C",
     CLEAN: "remove what the benchmark left in a cluster",
     DRILL: "fail the leader repeatedly under load, and measure each election",
     SWEEP: "measure reads and writes at increasing key counts",
+    STATUS: "print a cluster's health and members once; read-only",
     WATCH: "monitor a cluster's health and elections (read-only)",
     WORKER: "generate load for a benchmark on another machine",
     RUNS: "list the saved runs; show, label, remove or prune them",
@@ -41,7 +42,10 @@ BENCH_OR_DRILL = frozenset({BENCH, DRILL})
 BENCH_OR_SWEEP = frozenset({BENCH, SWEEP})
 MAKES_LOAD = frozenset({BENCH, DRILL, SWEEP})
 WATCHES = MAKES_LOAD | {WATCH}
-NEEDS_CLUSTER = WATCHES | {CLEAN}
+MONITORING = frozenset({STATUS, WATCH})
+"""Read-only commands that need no leader."""
+POLLS = MAKES_LOAD | MONITORING
+NEEDS_CLUSTER = POLLS | {CLEAN}
 READS_RUNS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT})
 """Commands that work on kept runs and need no cluster."""
 EVERY_COMMAND = NEEDS_CLUSTER | {DEMO, WORKER} | READS_RUNS

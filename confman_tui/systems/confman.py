@@ -29,6 +29,7 @@ from confman_tui.systems.interface import (
     line,
 )
 from confman_tui.systems.json_list import ListParser
+from confman_tui.systems.vitals import HealthSeries
 
 _T = TypeVar("_T")
 
@@ -97,6 +98,7 @@ class Confman:
             "flushes": (Series(names.FLUSHES),),
             "deleted_bytes": (Series(f"{names.DELETED}_sum"),),
         },
+        health=HealthSeries(commits=names.COMMITS),
     )
 
     def status(self, code: int, body: bytes) -> Status:

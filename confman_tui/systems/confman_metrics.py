@@ -13,6 +13,7 @@ TO_FOLLOWER: Final = "transitions_to_follower_count_total"
 HEARTBEATS: Final = "broadcast_time_milliseconds"
 APPLIES: Final = "entries_apply_duration_milliseconds"
 FLUSHES: Final = "entries_flush_duration_milliseconds"
+COMMITS: Final = "entries_commit_count_total"
 DELETED: Final = "entries_deleted_bytes"
 
 RESPONSES: Final = "response_time_milliseconds"

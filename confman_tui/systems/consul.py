@@ -15,6 +15,7 @@ from os.path import commonprefix
 from typing import Any, Final, Generic, TypeVar
 from urllib.parse import quote
 
+from confman_tui.systems import consul_health
 from confman_tui.systems.base64_value import EncodedValue, text_of
 from confman_tui.systems.interface import (
     UNKNOWN_CLIENT,
@@ -105,10 +106,13 @@ class Consul:
             Meaning.FORBIDDEN: "it needs a token that may read and write keys that begin with bench- (key_prefix), and "
             "agent:read; --api-key or CONFMAN_BENCH_API_KEY",
         },
+        limits=consul_health.LIMITS,
     )
     status_request = Request("GET", "/v1/agent/self")
     members_request = _SERVERS
     members_rejoin = True
+    liveness_request = Request("GET", "/v1/operator/autopilot/health")
+    failed_members = staticmethod(consul_health.failed_servers)
     metrics = Metrics(
         "/v1/agent/metrics?format=prometheus",
         {
@@ -123,6 +127,7 @@ class Consul:
                 Series("consul_raft_rpc_appendEntries_storeLogs"),
             ),
         },
+        health=consul_health.SERIES,
     )
 
     def status(self, code: int, body: bytes) -> Status:
@@ -158,6 +163,7 @@ class Consul:
             address,
             version,
             identity=servers,
+            vitals=consul_health.vitals_of(version, raft),
             connection_limit=_limit(answer),
         )
 
@@ -326,6 +332,8 @@ class _Roles:
         due = asked is _LEADER and (self._polls in _EARLY_POLLS or self._polls % _REMEMBERED_POLLS == 0)
         if known.ready and not due:
             self.status_request = _LEADER
+        if known.vitals is not None:
+            self._known = replace(known, vitals=None)  # they are true only of this moment
         return known
 
 

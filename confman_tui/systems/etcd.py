@@ -13,6 +13,7 @@ from binascii import b2a_base64
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, Final, Generic, TypeVar
 
+from confman_tui.systems import etcd_health
 from confman_tui.systems.base64_value import EncodedValue, text_of
 from confman_tui.systems.interface import (
     UNKNOWN_CLIENT,
@@ -112,6 +113,7 @@ class Etcd:
             "CommonName": "with users, the JSON gateway refuses a client certificate that has a common name (CN): use "
             "--protocol grpc, or a certificate without one",
         },
+        limits=etcd_health.LIMITS,
     )
     status_request = Request("POST", "/v3/maintenance/status", b"{}", _JSON)
     members_request = Request("POST", "/v3/cluster/member/list", b"{}", _JSON)
@@ -127,6 +129,7 @@ class Etcd:
             "pending": (Series("etcd_server_proposals_pending"),),
         },
         (Series("etcd_server_quota_backend_bytes"), Series("etcd_mvcc_db_total_size_in_use_in_bytes")),
+        health=etcd_health.SERIES,
     )
 
     def status(self, code: int, body: bytes) -> Status:
@@ -154,6 +157,7 @@ class Etcd:
             line(answer["version"]),
             identity=(_hex(cluster),) if _is_number(cluster) else (),
             learner=answer.get("isLearner") is True,
+            vitals=etcd_health.vitals_of(answer),
         )
 
     def members(self, body: bytes) -> MemberList:

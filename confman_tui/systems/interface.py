@@ -11,6 +11,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple, Protocol, TypeVar
 
+from confman_tui.systems.vitals import HealthLimits, HealthSeries, Vitals
+
 T_co = TypeVar("T_co", covariant=True)
 
 BATCH_ENTRIES, BATCH_BYTES = 64, 256 * 1024
@@ -137,6 +139,8 @@ class Status:
     """Whether it only forwards requests to the members. It then knows no term."""
     connection_limit: int | None = field(default=None, compare=False)
     """Connections that it accepts from one address; 0: any number; None: it does not say."""
+    vitals: Vitals | None = field(default=None, compare=False)
+    """None if the system has none, or this status is remembered from an earlier response."""
 
 
 class StatusError(ValueError):
@@ -249,6 +253,8 @@ class Facts:
         advice = next(specific, self.advice.get(outcome.meaning, ""))
         return f"{outcome.text}; {advice}" if advice and outcome.text else advice
 
+    limits: HealthLimits = field(default_factory=HealthLimits)
+
 
 class Series(NamedTuple):
     """One of a node's metrics in Prometheus' text format."""
@@ -272,6 +278,7 @@ class Metrics:
     """By field of `confman_tui.clients.metrics.totals.NodeTotals`: what is summed there."""
     space: tuple[Series, Series] | None = None
     """Bytes that the node may store, and those in use; None: there is no such limit."""
+    health: HealthSeries = field(default_factory=HealthSeries)
 
 
 class StatusReader(Protocol):

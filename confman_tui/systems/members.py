@@ -65,3 +65,13 @@ class ListsMembers(Protocol):
 
     def members(self, body: bytes) -> MemberList:
         """Parse the body of a 200. Raises ValueError, KeyError or TypeError if it is malformed."""
+
+
+@runtime_checkable
+class ReportsLiveness(Protocol):
+    """A `System` that can be asked which members have failed."""
+
+    liveness_request: Request
+
+    def failed_members(self, body: bytes) -> tuple[str, ...]:
+        """Their IDs, from a response of any status. Raises ValueError, KeyError or TypeError if it does not tell."""

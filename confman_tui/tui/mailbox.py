@@ -14,6 +14,7 @@ from confman_tui.session.events import (
     ClusterChanged,
     Event,
     GeneratorWatched,
+    HealthChanged,
     ProgressMade,
     ThresholdsChanged,
     WritesAcknowledged,
@@ -74,6 +75,7 @@ class Mailbox:
                     self._progress = None
                 self._history.append(event)
                 urgent = not isinstance(event, WritesAcknowledged | GeneratorWatched | ThresholdsChanged)
+                urgent = event.news if isinstance(event, HealthChanged) else urgent
             wake = urgent and not self._woken
             self._woken = self._woken or urgent
         if wake:

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from confman_tui.cluster.elections import Election, Fault, FaultKind, WriteWindow
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.states import ClusterView
 from confman_tui.cluster.watched import Watched
 from confman_tui.core.errors import EXIT_NO_CLUSTER
@@ -57,6 +58,7 @@ class UiState:
     phase_since: float = 0.0
     config: ConfigurationChanged | None = None
     view: ClusterView | None = None
+    health: ClusterHealth | None = None
     names: dict[str, str] = field(default_factory=dict)
     """Short names by base URL."""
     watch: WatchModeChanged | None = None

@@ -20,6 +20,7 @@ from confman_tui.session.events import (
     FaultCaused,
     GeneratorLimitReached,
     GeneratorWatched,
+    HealthChanged,
     LateWritesFound,
     LeftoversFound,
     MetricsScraped,
@@ -90,6 +91,10 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         if tuple(state.names) != (nodes := tuple(view.node for view in event.view.nodes)):
             state.names = short_names(nodes)
         return event.news
+    if isinstance(event, HealthChanged):
+        state.health = event.health
+        if not event.news:
+            return False
     if isinstance(event, WritesAcknowledged):
         _acknowledged(state, event)
         return False

@@ -98,6 +98,21 @@ class NodeActivity:
 
 
 @dataclass(frozen=True, slots=True)
+class HealthMetrics:
+    """The health data in one scrape. None: not reported."""
+
+    fsync_p99_ms: float | None = None
+    fsyncs: int = 0
+    """How many that percentile covers."""
+    latest_fsync_p99_ms: float | None = None
+    """Since the previous scrape."""
+    quota_bytes: int | None = None
+    commits: int | None = None
+    live_peers: tuple[str, ...] | None = None
+    """IDs of the members that the node is connected to."""
+
+
+@dataclass(frozen=True, slots=True)
 class NodeScrape:
     """One scrape of one node, and its result."""
 
@@ -109,6 +124,9 @@ class NodeScrape:
     """Why it failed, as plain text (may hold a node's text); empty if it succeeded."""
     activity: NodeActivity | None = None
     """Since the previous scrape; None if this one failed or was the first."""
+    health: HealthMetrics | None = None
+    hint: str = ""
+    """How to get metrics, if the node refused them."""
 
 
 def sum_of(activities: Iterable[NodeActivity]) -> NodeActivity | None:

@@ -54,6 +54,7 @@ def parse(body: bytes, wanted: Mapping[str, Sequence[Series]]) -> NodeTotals:
         sums = _Sums()
         for series in several:
             used = [line for line in lines if _is_of(line, series, is_histogram)]
+            used = _without_legacy_copies(used)
             left -= len(used)
             if left < 0 or any(len(line) > LINE_CHARACTERS for line in used):
                 raise ExpositionError("far more lines than a node's metrics have")
@@ -71,6 +72,11 @@ def _is_of(line: str, series: Series, is_histogram: bool) -> bool:
     if not line.startswith(series.name) or series.label not in line:
         return False
     return any(part in line for part in _OF_HISTOGRAM) if is_histogram else line[len(series.name) :][:1] in "{ "
+
+
+def _without_legacy_copies(lines: list[str]) -> list[str]:
+    """HashiCorp's Raft publishes a per-peer series twice: with the peer as a label, and as part of the name."""
+    return [line for line in lines if 'peer_id="' in line] or lines
 
 
 def _samples(lines: Sequence[str]) -> list[Sample]:

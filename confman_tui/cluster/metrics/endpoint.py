@@ -2,23 +2,56 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator
+from threading import Lock
 
 from prometheus_client import CollectorRegistry, start_http_server
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
+from confman_tui.cluster.elections import ElectionCause
+from confman_tui.cluster.health.model import ClusterHealth, Health, MemberHealth, Role
 from confman_tui.cluster.watched import Watched
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.values import host_port
 
 _PREFIX = "confman_tui"
+_MEMBER_GAUGES: dict[str, tuple[str, Callable[[MemberHealth], float | None]]] = {
+    "up": ("Whether the member is up", lambda one: None if one.role is Role.UNKNOWN else one.role is not Role.DOWN),
+    "voter": ("Whether the member votes", lambda one: one.voter),
+    "lag_entries": ("Committed entries that the member has not applied", lambda one: one.lag_entries),
+    "db_size_bytes": ("Size of the member's database file", lambda one: one.db_bytes),
+    "quota_bytes": ("The member's space quota", lambda one: one.quota_bytes),
+    "fsync_p99_seconds": ("p99 of the member's WAL fsyncs", lambda one: one.fsync_p99_ms and one.fsync_p99_ms / 1000),
+}
 
 
-class _Figures(Collector):
+def _health_metrics(health: ClusterHealth) -> Iterator[Metric]:
+    states = GaugeMetricFamily(f"{_PREFIX}_health", "1 for the cluster's current state", labels=["state"])
+    for state in Health:
+        states.add_metric([state.value], state is health.state)
+    yield states
+    yield GaugeMetricFamily(f"{_PREFIX}_failure_tolerance", "How many more voters may fail", health.tolerates)
+    alarms = GaugeMetricFamily(f"{_PREFIX}_alarm", "1 for each active alarm", labels=["alarm"])
+    for alarm in health.alarms:
+        alarms.add_metric([alarm], 1)
+    yield alarms
+    for name, (about, read) in _MEMBER_GAUGES.items():
+        gauge = GaugeMetricFamily(f"{_PREFIX}_member_{name}", about, labels=["member", "node"])
+        for member in health.members:
+            if member.role is not Role.REMOVED and (value := read(member)) is not None:
+                gauge.add_metric([member.name, member.endpoint or ""], value)
+        yield gauge
+
+
+class _WatchCollector(Collector):
     def __init__(self, watched: Watched, asked: Callable[[], int], clock: Clock) -> None:
         self._watched, self._asked, self._clock = watched, asked, clock
+        self._lock = Lock()
+        self._causes: dict[float, ElectionCause] = {}
+        self._without_leader_s = 0.0
 
     def collect(self) -> Iterator[Metric]:
         watched, view = self._watched, self._watched.view
@@ -31,11 +64,21 @@ class _Figures(Collector):
         yield leads
         if view is not None and view.term is not None:
             yield GaugeMetricFamily(f"{_PREFIX}_term", "The highest term seen", view.term)
+        if (health := watched.health.latest) is not None:
+            yield from _health_metrics(health)
+        yield from self._counters()
+
+    def _counters(self) -> Iterator[Metric]:
+        """Later evidence can shorten a period without a leader or change an election's cause. Prometheus takes any
+        decrease for a restart, so what was once served is never taken back."""
+        with self._lock:
+            self._causes = self._watched.causes | self._causes
+            self._without_leader_s = max(self._without_leader_s, self._watched.without_leader_s(self._clock()))
+            counts, without = Counter(self._causes.values()), self._without_leader_s
         elections = CounterMetricFamily(f"{_PREFIX}_elections", "Elections since the watch began", labels=["cause"])
-        for cause, count in watched.elections.items():
-            elections.add_metric([cause.value], count)
+        for cause in ElectionCause:
+            elections.add_metric([cause.value], counts[cause])
         yield elections
-        without = watched.without_leader_s(self._clock())
         yield CounterMetricFamily(f"{_PREFIX}_without_leader_seconds", "Time without a leader", without)
         yield CounterMetricFamily(f"{_PREFIX}_requests", "Requests that the watch sent to the nodes", self._asked())
 
@@ -56,7 +99,7 @@ class MetricsEndpoint:
         """
         host, port = address
         registry = CollectorRegistry()
-        registry.register(_Figures(watched, asked, clock))
+        registry.register(_WatchCollector(watched, asked, clock))
         try:
             self._server, self._thread = start_http_server(port, "0.0.0.0" if host == "*" else host, registry)
         except OSError as error:

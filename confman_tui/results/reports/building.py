@@ -31,6 +31,7 @@ from confman_tui.results.statistics.repeats import added_verdicts, spreads, typi
 from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.drill_table import returns_table, rounds_table
 from confman_tui.results.tables.election_words import elections_table, happened_table
+from confman_tui.results.tables.health_tables import health_headline, members_table, seen_findings_table
 from confman_tui.results.tables.model import NO_TABLE, Table
 from confman_tui.results.tables.series_table import noise_lines, steps_table, value_words, verdict_of
 
@@ -68,11 +69,20 @@ def report_of(data: RunData) -> RunReport:
         story=story,
         result=result,
         measured=elections,
-        wide_tables=[*filter(None, (*_steps_and_rounds(data), elections_table(elections)))],
+        wide_tables=[*filter(None, (*_steps_and_rounds(data), elections_table(elections), *_health(data)))],
         tables=[*filter(None, (happened, tables.verification_table(verification), *_figures(result)))],
         small_tables=[*filter(None, how_measured(data))],
         limits=tuple(limits_of(data)),
     )
+
+
+def _health(data: RunData) -> list[Table]:
+    record = data.account.watched.health
+    if record.latest is None:
+        return []
+    members = members_table(record.latest, "Members at the end")
+    members.notes = [health_headline(record.latest)]
+    return [members, seen_findings_table(record)]
 
 
 def _steps_and_rounds(data: RunData) -> list[Table]:

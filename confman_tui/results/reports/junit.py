@@ -8,11 +8,13 @@ from collections.abc import Sequence
 from junitparser import Error, Failure, JUnitXml, Skipped, TestCase, TestSuite
 
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
+from confman_tui.cluster.health.model import Problem, Severity
 from confman_tui.core.errors import (
     EXIT_INTERRUPTED,
     EXIT_OK,
     EXIT_THRESHOLD,
     EXIT_UNAVAILABLE,
+    EXIT_UNHEALTHY,
     EXIT_UNJUDGED,
     ExitReason,
 )
@@ -24,7 +26,7 @@ from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResul
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.tables.series_table import value_words
 from confman_tui.results.thresholds.words import failure_words
-from confman_tui.results.verdict import verdict_of, word_of
+from confman_tui.results.verdict import WORDS, verdict_of, word_of
 
 _VERIFICATION = "acknowledged writes are kept"
 _PROGRAM = "confman-tui"
@@ -80,8 +82,15 @@ def _parts(run: RunData) -> list[tuple[str, list[TestCase]]]:
     """(name, cases) of each scenario in the run: the steps of a series are several."""
     if run.watched:
         case = TestCase("elections within their thresholds")
-        case.result = [Failure(f"{run.verdict}: {run.watched}", run.verdict.why)] * bool(run.verdict.reasons)
-        return [(run.kind, [case])]
+        seen = [one.finding for one in run.account.watched.health.seen]
+        alarms = [one.text for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
+        words = {word_of(reason) for reason in run.verdict.reasons}
+        only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and WORDS[EXIT_THRESHOLD] not in words
+        if run.verdict.exit_code != EXIT_OK and not only_alarms:
+            case.result = [Failure(f"{run.verdict}: {run.watched}", run.verdict.why)]
+        writable = TestCase("no alarm blocked writes")
+        writable.result = [Failure(_text(text), "alarm") for text in alarms]
+        return [(run.kind, [case, writable] if alarms else [case])]
     if run.drill is not None:
         duration = run.result.duration_s if run.result is not None else 0.0
         thresholds = run.drill.thresholds or (run.result.thresholds if run.result is not None else ())

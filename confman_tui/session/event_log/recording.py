@@ -12,6 +12,7 @@ from confman_tui.session.events import (
     ConfigurationChanged,
     Event,
     GeneratorWatched,
+    HealthChanged,
     MetricsScraped,
     PhaseChanged,
     WatchModeChanged,
@@ -30,7 +31,7 @@ CALM_EVERY_S = 30.0
 class StateEvents:
     """The latest event of each kind that describes a state; a run's file begins with them."""
 
-    _KINDS = (ConfigurationChanged, PhaseChanged, ClusterChanged, WatchModeChanged, GeneratorWatched)
+    _KINDS = (ConfigurationChanged, PhaseChanged, ClusterChanged, HealthChanged, WatchModeChanged, GeneratorWatched)
     """In the order in which a front end gets them."""
 
     def __init__(self) -> None:
@@ -64,6 +65,8 @@ class Sparse:
                 return False
             case ClusterChanged(news=False):
                 return self._is_due("view", at)
+            case HealthChanged(news=False):
+                return self._is_due("health", at)
             case MetricsScraped(scrape) if not self._alert:
                 return self._is_due(scrape.node, at)
             case _:

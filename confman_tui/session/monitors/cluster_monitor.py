@@ -42,6 +42,7 @@ from confman_tui.session.events import (
     WindowClosed,
     WritesAcknowledged,
 )
+from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems import SYSTEMS
 
 DRAIN_S = 0.2
@@ -127,6 +128,7 @@ class Monitor:
         self.book = HistoryRecorder(write_times, self._on_load_trouble)
         self.pace = options.pace
         self.metrics = MetricsHistory()
+        self.health = HealthMonitor(self.facts.limits, emit)
         self.observer = Observer(
             options,
             self.book,
@@ -198,6 +200,7 @@ class Monitor:
 
     def _on_scrape(self, scrape: NodeScrape) -> None:
         self.metrics.add(scrape)
+        self.health.tracker.take_scrape(scrape)
         self._emit(MetricsScraped(scrape))
 
     def watch_use(self) -> WatchUse:
@@ -328,6 +331,7 @@ class Monitor:
         if self.machine.changed or view.at - self._view_emitted_at >= GAUGE_S:
             self._view_emitted_at = view.at
             self._emit(ClusterChanged(view, self.loop_lag_s, news=self.machine.changed))
+        self.health.on_poll(poll, view, view_changed=self.machine.changed, under_load=self._is_calm_run())
         self._changed.set()
 
     def drain(self) -> None:

@@ -42,7 +42,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.fault_kinds import HURTING, FaultKind
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.scenarios import Reads
-from confman_tui.settings.setting import WATCH
+from confman_tui.settings.setting import MONITORING, WATCH
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.interface import System
 
@@ -251,7 +251,7 @@ class Connection:
         if self.monitor.answering():
             for text in limitations(self.monitor.membership, discover=self._settings.discover):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
-        if self._settings.command == WATCH:
+        if self._settings.command in MONITORING:
             return
         leader = await self.wait_for_leader(Phase.FINDING)
         if leader is not None:

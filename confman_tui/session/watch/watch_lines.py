@@ -1,34 +1,49 @@
 """``confman-tui watch --json``: what happens in a cluster as JSON, one object a line.
 
 Each has the time ``at`` and the name ``event``: ``watching`` first, ``ended`` last, in between the changes of the
-cluster (`FactKind`), ``election`` with its steps and its cause, and ``notice``. An election comes again when more is
+cluster (`FactKind`), ``election``, ``health``, alarms and ``notice``. An election comes again when more is
 known of it: the line with the same ``origin`` replaces the earlier one.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
+from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.states import Fact
 from confman_tui.results.files.election_files import election_document
+from confman_tui.results.files.health_json import health_document, health_finding_document
 from confman_tui.results.formatting import iso, rounded
-from confman_tui.session.events import ElectionMeasured, Event, FactObserved, NoticeGiven, Phase, PhaseChanged
+from confman_tui.session.events import (
+    ElectionMeasured,
+    Event,
+    FactObserved,
+    HealthChanged,
+    NoticeGiven,
+    Phase,
+    PhaseChanged,
+)
 from confman_tui.session.watch.watching import WatchSession
 
 
-def line_of(event: Event, now: float) -> dict[str, Any] | None:
-    """The object for an event; None for one that is no news."""
+def lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
+    """The objects for an event; none for one that is no news."""
     match event:
         case PhaseChanged(Phase.FINDING, at, nodes):
-            return _line(at, "watching", nodes=nodes.split(", "))
+            yield _line(at, "watching", nodes=nodes.split(", "))
         case FactObserved(fact):
-            return _line(fact.at, str(fact.kind), **_fact(fact))
+            yield _line(fact.at, str(fact.kind), **_fact(fact))
         case ElectionMeasured(election):
-            return _line(now, "election", **election_document(election))
+            yield _line(now, "election", **election_document(election))
         case NoticeGiven(level, text, at):
-            return _line(at, "notice", level=str(level), text=text)
-        case _:
-            return None
+            yield _line(at, "notice", level=str(level), text=text)
+        case HealthChanged(health, news=True):
+            for name, findings in (("alarm", event.raised), ("alarm_cleared", event.cleared)):
+                for one in findings:
+                    if one.kind is Problem.ALARM:
+                        yield _line(health.at, name, alarm=one.subject, **health_finding_document(one))
+            yield _line(health.at, "health", **health_document(health))
 
 
 def last_line(session: WatchSession) -> dict[str, Any]:
@@ -42,6 +57,7 @@ def last_line(session: WatchSession) -> dict[str, Any]:
         without_leader_s=rounded(watched.without_leader_s(now), 3),
         longest_without_leader_s=rounded(max(watched.longest_s, watched.since_leader_s(now)), 3),
         requests=session.asked(),
+        health=watched.health.latest and str(watched.health.latest.state),
         verdict=str(session.verdict.state),
         reasons=[reason.text for reason in session.verdict.reasons],
     )

@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import DEMO, MAKES_LOAD, NEEDS_CLUSTER, WATCHES, WORKER, setting
+from confman_tui.settings.setting import DEMO, MAKES_LOAD, NEEDS_CLUSTER, POLLS, WATCHES, WORKER, setting
 from confman_tui.systems import SYSTEMS
 
 AUTO = "auto"
@@ -151,7 +151,7 @@ class ClusterOptions:
         "50ms",
     )
     poll_timeout_s: float = _option(
-        "--poll-timeout TIME", WATCHES, "a node whose status takes longer counts as unresponsive", _poll, "390ms"
+        "--poll-timeout TIME", POLLS, "a node whose status takes longer counts as unresponsive", _poll, "390ms"
     )
     probe_s: float | None = _option(
         "--probe auto|off|TIME",
@@ -165,6 +165,6 @@ class ClusterOptions:
     decides."""
     no_metrics: bool = _option(
         "--no-metrics",
-        WATCHES,
+        POLLS,
         "do not read the nodes' own metrics (/metrics, every 5 s, every second during incidents)",
     )

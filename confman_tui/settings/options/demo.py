@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import DEMO, MAKES_LOAD, setting
+from confman_tui.settings.setting import DEMO, POLLS, setting
 
 _option = partial(setting, "demo cluster")
 
@@ -19,22 +19,20 @@ class DemoOptions:
 
     demo: bool = _option(
         "--demo",
-        MAKES_LOAD,
+        POLLS,
         "start a local demo cluster and use it; with --system etcd, three nodes of real etcd",
     )
     """True for the command ``demo`` too."""
     etcd: Path | None = _option(
         "--etcd FILE",
-        MAKES_LOAD | {DEMO},
+        POLLS | {DEMO},
         "etcd binary for --demo --system etcd (default: the one on the PATH)",
         values.file,
     )
-    demo_nodes: int = _option(
-        "--demo-nodes N", MAKES_LOAD | {DEMO}, "how many nodes, 1 to 9", values.integer(1, 9), "3"
-    )
+    demo_nodes: int = _option("--demo-nodes N", POLLS | {DEMO}, "how many nodes, 1 to 9", values.integer(1, 9), "3")
     demo_ports: tuple[int, ...] | None = _option(
         "--demo-ports A,B,C|auto",
-        MAKES_LOAD | {DEMO},
+        POLLS | {DEMO},
         "the nodes' ports (default: 6100, 6200, 6300 …, or free ones when one of these is taken); auto: free ones",
         values.ports,
         listed=True,
@@ -42,17 +40,17 @@ class DemoOptions:
     """As many as there are nodes; empty: free ports are to be chosen; None: the usual ones if they are free."""
     demo_election_timeout_ms: tuple[int, int] = _option(
         "--demo-election-timeout MS-MS",
-        MAKES_LOAD | {DEMO},
+        POLLS | {DEMO},
         "range of the random election timeout",
         values.election_timeout,
         "1000-3000",
     )
     demo_data: Path | None = _option(
-        "--demo-data DIR", MAKES_LOAD | {DEMO}, "keep the nodes' data here (default: a temporary folder)", values.folder
+        "--demo-data DIR", POLLS | {DEMO}, "keep the nodes' data here (default: a temporary folder)", values.folder
     )
     demo_fsync: bool = _option(
         "--demo-fsync",
-        MAKES_LOAD | {DEMO},
+        POLLS | {DEMO},
         "fsync each node's log, term and vote before acknowledging (default: not fsynced, which survives process "
         "crashes but not power loss)",
     )

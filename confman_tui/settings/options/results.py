@@ -14,6 +14,7 @@ from confman_tui.settings.setting import (
     COMPARE,
     EXPORT,
     MAKES_LOAD,
+    POLLS,
     READS_RUNS,
     REPORT,
     RUNS,
@@ -106,6 +107,6 @@ class ResultOptions:
     )
     json: bool = _option(
         "--json",
-        WATCHES | {RUNS, COMPARE},
+        POLLS | {RUNS, COMPARE},
         "the summary as JSON on stdout (with --headless, --results-only, drill or sweep)",
     )

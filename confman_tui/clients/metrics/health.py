@@ -1,0 +1,84 @@
+"""Extracts health data from a node's metrics."""
+
+from __future__ import annotations
+
+import re
+from collections import deque
+from collections.abc import Iterator
+from contextlib import suppress
+from itertools import islice
+from math import isfinite
+from typing import Final
+
+from confman_tui.clients.metrics.activity import HealthMetrics
+from confman_tui.clients.metrics.exposition import LARGEST, MOST_LINES
+from confman_tui.clients.metrics.totals import Histogram
+from confman_tui.systems.interface import Metrics
+
+WINDOW_S: Final = 60.0
+"""The fsync percentile covers this long …"""
+MIN_FSYNCS: Final = 20
+"""… if there were this many, and otherwise the time since the node started."""
+_REMOTE: Final = re.compile(rb'Remote="([0-9a-f]{1,16})"')
+
+
+class HealthReader:
+    """Reads the successive scrapes of one node."""
+
+    def __init__(self, metrics: Metrics) -> None:
+        self._metrics = metrics
+        self._window: deque[tuple[float, Histogram]] = deque()
+
+    def read(self, body: bytes, fsyncs: Histogram, at: float) -> HealthMetrics:
+        """``fsyncs`` is the cumulative histogram in ``body``, scraped at the time ``at``."""
+        window, series = self._window, self._metrics.health
+        if window and fsyncs.count < window[-1][1].count:
+            window.clear()  # the node has restarted
+        while len(window) > 1 and window[0][0] < at - WINDOW_S:
+            window.popleft()
+        base = window[0][1] if window and fsyncs.count - window[0][1].count >= MIN_FSYNCS else Histogram()
+        if fsyncs.buckets:
+            p99, latest = p99_between(base, fsyncs), p99_between(window[-1][1], fsyncs) if window else None
+        else:
+            p99 = latest = max(self._summary_p99s(body), default=None)
+        window.append((at, fsyncs))
+        peers = [(_REMOTE.search(labels), active) for labels, active in _samples(body, series.peers)]
+        return HealthMetrics(
+            fsync_p99_ms=p99,
+            fsyncs=fsyncs.count - base.count,
+            latest_fsync_p99_ms=latest,
+            quota_bytes=_value(body, series.quota),
+            commits=_value(body, series.commits),
+            live_peers=tuple(peer[1].decode() for peer, active in peers if peer and active) if peers else None,
+        )
+
+    def _summary_p99s(self, body: bytes) -> Iterator[float]:
+        for series in self._metrics.series.get("flushes", ()):
+            yield from (ms * series.ms for labels, ms in _samples(body, series.name) if b'quantile="0.99"' in labels)
+
+
+def p99_between(before: Histogram, after: Histogram) -> float | None:
+    """The p99 of what was added, in ms, interpolated within its bucket as Prometheus does; None if nothing was."""
+    rank = 0.99 * (after.count - before.count)
+    if rank <= 0:
+        return None
+    lower, below = 0.0, 0
+    for upper in sorted(filter(isfinite, after.buckets)):
+        count = after.buckets[upper] - before.buckets.get(upper, 0)
+        if count >= rank:
+            return lower + (upper - lower) * (rank - below) / (count - below)
+        lower, below = upper, count
+    return lower
+
+
+def _value(body: bytes, name: str) -> int | None:
+    return next((int(value) for _, value in _samples(body, name)), None)
+
+
+def _samples(body: bytes, name: str) -> Iterator[tuple[bytes, float]]:
+    """Labels and value of each valid sample. Searching for the name is far cheaper than parsing the whole text."""
+    pattern = b"\n" + re.escape(name.encode()) + rb"(\{[^\n]{0,500}\})? (\S{1,40})"
+    for found in islice(re.finditer(pattern, body), MOST_LINES) if name else ():
+        with suppress(ValueError):
+            if 0 <= (value := float(found[2])) <= LARGEST:
+                yield found[1] or b"", value

@@ -1,0 +1,52 @@
+"""The findings of a whole watch or run, with bounded memory."""
+
+from __future__ import annotations
+
+from copy import copy
+from dataclasses import dataclass, replace
+
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
+
+
+@dataclass(frozen=True, slots=True)
+class SeenFinding:
+    """A finding as it first appeared, with all its occurrences."""
+
+    finding: HealthFinding
+    first_at: float
+    times: int = 0
+    seconds: float = 0.0
+    """For how long it applied in total."""
+    active: bool = False
+
+
+class HealthRecord:
+    """Takes each assessment in order."""
+
+    def __init__(self) -> None:
+        self.latest: ClusterHealth | None = None
+        self._seen: dict[tuple[Problem, Severity, str], SeenFinding] = {}
+
+    def take(self, health: ClusterHealth) -> None:
+        """Count the time since the previous assessment, and note new findings."""
+        elapsed = max(0.0, health.at - self.latest.at) if self.latest is not None else 0.0
+        current = {finding.key: SeenFinding(finding, health.at) for finding in health.findings}
+        self._seen = {
+            key: replace(
+                seen,
+                times=seen.times + (key in current and not seen.active),
+                seconds=seen.seconds + elapsed * seen.active,
+                active=key in current,
+            )
+            for key, seen in (current | self._seen).items()
+        }
+        self.latest = health
+
+    @property
+    def seen(self) -> list[SeenFinding]:
+        """In order of their first appearance."""
+        return sorted(self._seen.values(), key=lambda seen: seen.first_at)
+
+    def copy(self) -> HealthRecord:
+        """An independent copy."""
+        return copy(self)

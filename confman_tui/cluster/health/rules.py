@@ -1,0 +1,96 @@
+"""Turns the members' values into findings."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from confman_tui.clients.metrics.health import MIN_FSYNCS
+from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Role, Severity
+from confman_tui.cluster.membership import Membership
+from confman_tui.settings.values import size_words
+from confman_tui.systems.vitals import Alarm, HealthLimits, Limit
+
+
+def check_alarms(
+    alarms: Sequence[Alarm], members: Sequence[MemberHealth], limits: HealthLimits
+) -> Iterator[HealthFinding]:
+    """One finding per kind of alarm, however many members raised it."""
+    for name, blocks_writes in sorted({(alarm.name, alarm.blocks_writes) for alarm in alarms}):
+        raised_by = ", ".join(member.name for member in members if name in (member.alarms or ()))
+        text = f"{name} alarm" + (f" on {raised_by}" if raised_by else "") + " blocks all writes" * blocks_writes
+        advice = limits.alarm_advice.get(name, "See the members' logs.")
+        yield HealthFinding(
+            Problem.ALARM, Severity.CRITICAL if blocks_writes else Severity.DEGRADED, text, advice, name
+        )
+
+
+def check_quorum(members: Sequence[MemberHealth], quorum: int, *, has_leader: bool) -> Iterator[HealthFinding]:
+    """A leader that has lost its quorum claims to lead for a few more seconds, so the voters are counted first."""
+    voters = [member for member in members if member.voter]
+    down = sum(member.role is Role.DOWN for member in voters)
+    if len(voters) - down < quorum:
+        text = f"no quorum ({down} of {len(voters)} voters down, {quorum} needed)"
+        advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
+        yield HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
+    elif not has_leader:
+        advice = "If no election succeeds within seconds, check that a majority runs and can reach each other."
+        yield HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, "no leader", advice)
+
+
+def check_member(member: MemberHealth, limits: HealthLimits, *, has_leader: bool) -> Iterator[HealthFinding]:
+    """Whether it is up and within the system's limits."""
+    name = member.name
+    if member.role is Role.DOWN:
+        advice = "Check its process, its log and the network. Restart or replace it before any maintenance."
+        yield HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, f"{name} is down ({member.error})", advice, name)
+    elif member.role is Role.NOT_READY and has_leader:
+        text = f"{name} is not ready ({member.error})"
+        advice = "Wait if it has just started. Otherwise check its connection to the other members."
+        yield HealthFinding(Problem.MEMBER_NOT_READY, Severity.DEGRADED, text, advice, name)
+    if (limit := limits.lag_entries) and (severity := _exceeded(member.lag_entries, limit)):
+        text = f"{name} is {member.lag_entries:,} entries behind (limit {limit.warning:,.0f})"
+        yield HealthFinding(Problem.LAG, severity if member.voter else Severity.WARNING, text, limit.advice, name)
+    if (limit := limits.quota_share) and (severity := _exceeded(member.quota_share, limit)):
+        text = f"{name}'s database is at {member.quota_share:.0%} of its quota"
+        text += f" ({size_words(member.db_in_use_bytes)} of it in use)" if member.db_in_use_bytes else ""
+        yield HealthFinding(Problem.QUOTA, severity, text, limit.advice, name)
+    limit = limits.fsync_p99_ms if member.fsyncs >= MIN_FSYNCS else None
+    if limit and (severity := _exceeded(member.fsync_p99_ms, limit)):
+        text = f"{name}'s WAL fsync p99 is {member.fsync_p99_ms:.1f} ms (should be under {limit.warning:g} ms)"
+        yield HealthFinding(Problem.SLOW_FSYNC, severity, text, limit.advice, name)
+
+
+def _exceeded(value: float | None, limit: Limit) -> Severity | None:
+    if value is None or value <= limit.warning:
+        return None
+    return Severity.DEGRADED if value > limit.degraded else Severity.WARNING
+
+
+def check_setup(members: Sequence[MemberHealth], membership: Membership) -> Iterator[HealthFinding]:
+    """What is normal during maintenance, but should not stay."""
+    versions = sorted({member.version for member in members if member.version and member.id})
+    if len(versions) > 1:
+        text = f"members run different versions: {', '.join(versions)}"
+        yield HealthFinding(Problem.MIXED_VERSIONS, Severity.WARNING, text, "Finish the upgrade.")
+    voters = len(membership.voters)
+    if membership.reported and voters % 2 == 0:
+        text = f"{voters} voters tolerate no more failures than {voters - 1}"
+        advice = "Use an odd number of voters. If a failed member was removed, replace it."
+        yield HealthFinding(Problem.EVEN_VOTERS, Severity.WARNING, text, advice)
+
+
+def blind_spots(
+    members: Sequence[MemberHealth], membership: Membership, metrics_hints: Mapping[str, str]
+) -> Iterator[HealthFinding]:
+    """What could not be checked. ``metrics_hints``: how to get the missing metrics, by endpoint."""
+    if unlisted := ", ".join(member.name for member in membership.unlisted):
+        text, advice = f"not observed: {unlisted}", "Add them to --nodes, or use --discover."
+        yield HealthFinding(Problem.NOT_OBSERVED, Severity.INFO, text, advice)
+    if membership.unreadable:
+        text = f"the member list could not be read ({membership.unreadable})"
+        advice = "Each endpoint is counted as a voter, so list all voters in --nodes."
+        yield HealthFinding(Problem.MEMBERSHIP_UNKNOWN, Severity.INFO, text, advice)
+    if without := [member for member in members if member.endpoint in metrics_hints]:
+        text = f"no metrics from {', '.join(member.name for member in without)}"
+        advice = f"To see fsync times, {metrics_hints[without[0].endpoint or '']}."
+        yield HealthFinding(Problem.NO_METRICS, Severity.INFO, text, advice)

@@ -1,0 +1,51 @@
+"""A cluster's health as JSON, for `status` and the events of `watch`."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth
+from confman_tui.results.formatting import rounded
+
+
+def health_document(health: ClusterHealth) -> dict[str, Any]:
+    """Every field is always present; null stands for what the system does not report."""
+    return {
+        "health": str(health.state),
+        "failure_tolerance": health.tolerates,
+        "max_failure_tolerance": health.tolerates_at_most,
+        "alarms": list(health.alarms),
+        "members": [_member_document(member) for member in health.members],
+        "findings": [health_finding_document(finding) for finding in health.findings],
+    }
+
+
+def health_finding_document(finding: HealthFinding) -> dict[str, Any]:
+    """One finding."""
+    return {
+        "kind": str(finding.kind),
+        "severity": str(finding.severity),
+        "subject": finding.subject or None,
+        "text": finding.text,
+        "advice": finding.advice,
+    }
+
+
+def _member_document(member: MemberHealth) -> dict[str, Any]:
+    return {
+        "name": member.name,
+        "endpoint": member.endpoint,
+        "role": str(member.role),
+        "voter": member.voter,
+        "id": member.id or None,
+        "version": member.version or None,
+        "term": member.term,
+        "lag_entries": member.lag_entries,
+        "db_size_bytes": member.db_bytes,
+        "db_in_use_bytes": member.db_in_use_bytes,
+        "quota_bytes": member.quota_bytes,
+        "fsync_p99_ms": rounded(member.fsync_p99_ms, 3),
+        "latency_ms": rounded(member.latency_ms, 3),
+        "alarms": None if member.alarms is None else list(member.alarms),
+        "error": member.error or None,
+    }

@@ -1,0 +1,116 @@
+"""A cluster's health as text: the headline, the member table and the findings."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from confman_tui.cluster.health.model import ClusterHealth, Health, MemberHealth, Role, Severity
+from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.results.formatting import NOTHING, clock_time, sensible, short_node, short_seconds
+from confman_tui.results.tables.model import Table, Tone
+from confman_tui.settings.values import size_words
+
+HEALTH_TONES: dict[Health, Tone] = {Health.HEALTHY: "good", Health.DEGRADED: "warn", Health.UNAVAILABLE: "bad"}
+SEVERITY_TONES: dict[Severity, Tone] = {
+    Severity.CRITICAL: "bad",
+    Severity.DEGRADED: "warn",
+    Severity.WARNING: "warn",
+    Severity.INFO: "plain",
+}
+
+
+def health_headline(health: ClusterHealth) -> str:
+    """``healthy: 3 of 3 voters up, tolerates 1 more failure``."""
+    if health.state is Health.UNAVAILABLE:
+        return f"{health.state}: {health.findings[0].text}"
+    roles = [member.role for member in health.members if member.voter]
+    voters = f"{roles.count(Role.LEADER) + roles.count(Role.FOLLOWER)} of {len(roles)} voters up"
+    unknown = f", {roles.count(Role.UNKNOWN)} not observed" if Role.UNKNOWN in roles else ""
+    return f"{health.state}: {voters}{unknown}, {tolerance_text(health)}"
+
+
+def tolerance_text(health: ClusterHealth) -> str:
+    """``tolerates 1 more failure``; an upper bound if some voters are not observed."""
+    count = health.tolerates_at_most
+    return f"tolerates {'at most ' * (count > health.tolerates)}{count} more failure{'s' * (count != 1)}"
+
+
+def database_text(member: MemberHealth) -> str:
+    """``1.2 GB / 2 GB (60%)``; empty if the size is not reported."""
+    if member.db_bytes is None:
+        return ""
+    quota = f" / {size_words(member.quota_bytes)} ({member.quota_share:.0%})" if member.quota_bytes else ""
+    return size_words(member.db_bytes) + quota
+
+
+def _ms(value: float | None) -> str:
+    return "" if value is None else f"{sensible(value)} ms"
+
+
+_TEXT_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
+    "member": lambda member: member.name,
+    "endpoint": lambda member: short_node(member.endpoint),
+    "role": lambda member: member.role.replace("_", " "),
+    "version": lambda member: member.version,
+}
+_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
+    **_TEXT_COLUMNS,
+    "term": lambda member: "" if member.term is None else str(member.term),
+    "lag": lambda member: "" if member.lag_entries is None else f"{member.lag_entries:,}",
+    "db size / quota": database_text,
+    "fsync p99": lambda member: _ms(member.fsync_p99_ms),
+    "latency": lambda member: _ms(member.latency_ms),
+    "alarms": lambda member: "" if member.alarms is None else ",".join(member.alarms) or "none",
+}
+
+
+def members_table(health: ClusterHealth, title: str = "") -> Table:
+    """One row per member, without the columns that no member reports."""
+    cells = {heading: [cell(member) for member in health.members] for heading, cell in _COLUMNS.items()}
+    shown = {heading: column for heading, column in cells.items() if any(column)}
+    return Table(
+        title,
+        tuple(shown),
+        [[cell or NOTHING for cell in row] for row in zip(*shown.values(), strict=True)],
+        texts=len(shown.keys() & _TEXT_COLUMNS.keys()),
+        tones=[_tone(member, health) for member in health.members],
+        spare=("version", "endpoint", "latency", "term", "fsync p99"),
+    )
+
+
+def _tone(member: MemberHealth, health: ClusterHealth) -> Tone:
+    if member.role is Role.DOWN or member.alarms:
+        return "bad"
+    if member.role is Role.NOT_READY or any(finding.subject == member.name for finding in health.findings):
+        return "warn"
+    return "good" if member.role is Role.LEADER else "plain"
+
+
+def findings_table(health: ClusterHealth) -> Table:
+    """Each current finding with what to do."""
+    pairs = [(one.severity, f"{one.text}. {one.advice}", SEVERITY_TONES[one.severity]) for one in health.findings]
+    return Table.of_pairs("", *pairs)
+
+
+def seen_findings_table(record: HealthRecord) -> Table:
+    """Every finding of a watch or run, with what to do about those that were not cleared."""
+    seen = record.seen
+    rows = [
+        (
+            clock_time(one.first_at, "%Y-%m-%d %H:%M:%S"),
+            one.finding.severity,
+            one.finding.text,
+            "active" if one.active else "cleared",
+            str(one.times),
+            short_seconds(one.seconds),
+        )
+        for one in seen
+    ]
+    return Table(
+        "Health findings",
+        ("first seen", "severity", "finding", "at the end", "times", "total duration"),
+        rows,
+        notes=[f"{one.finding.text}: {one.finding.advice}" for one in seen if one.active],
+        texts=4,
+        tones=[SEVERITY_TONES[one.finding.severity] for one in seen],
+    )

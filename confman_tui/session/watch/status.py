@@ -1,0 +1,68 @@
+"""``confman-tui status``: one read-only look at a cluster's health. It saves nothing."""
+
+from __future__ import annotations
+
+import json
+import sys
+from shutil import get_terminal_size
+
+from confman_tui.cluster.health.model import ClusterHealth, Health, Role
+from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState
+from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError
+from confman_tui.core.streams import write_result
+from confman_tui.results.files.health_json import health_document
+from confman_tui.results.formatting import iso, wrapped
+from confman_tui.results.tables.health_tables import findings_table, health_headline, members_table
+from confman_tui.session.session import Session
+from confman_tui.session.target.connection import Connection
+from confman_tui.session.watch.unlisted import UnlistedMembers
+
+MIN_S = 0.3
+"""Poll for this long at least, so that the latency is that of an open connection."""
+SETTLE_S = 2.0
+"""A member gets this long to respond, so that one slow health check does not count as a failure."""
+
+
+async def print_status(session: Session) -> None:
+    """Print the health and set the exit code. Raises ClusterError if no endpoint responds."""
+    settings = session.settings
+    cluster = await session.connect(demo=settings.demo)
+    health = await _observe(session, cluster)
+    if session.interrupted:
+        return
+    view = cluster.monitor.view
+    responds = any(node.state not in NO_ANSWER_STATES for node in view.nodes)
+    if settings.json:
+        about = {"system": cluster.found.title if responds else None, "cluster_id": view.membership.cluster_id or None}
+        write_result(json.dumps({"at": iso(health.at), **about, **health_document(health)}, indent=2))
+    if not responds:
+        raise ClusterError(f"no endpoint reports its status: {cluster.monitor.describe()}")
+    if not settings.json:
+        write_result(status_text(health, get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize))
+    if health.state is not Health.HEALTHY:
+        session.exit_reasons.add(EXIT_UNHEALTHY, health_headline(health), printed=True)
+
+
+async def _observe(session: Session, cluster: Connection) -> ClusterHealth:
+    monitor, settings, began = cluster.monitor, session.settings, session.clock()
+
+    def complete(view: ClusterView) -> bool:
+        if session.interrupted:
+            return True
+        responding = [node.node for node in view.nodes if node.state not in NO_ANSWER_STATES]
+        scraped = settings.no_metrics or all(monitor.metrics.latest(url) for url in responding)
+        if not scraped or (health := monitor.health.current) is None:
+            return False
+        unsure = any(node.state is NodeState.SILENT for node in view.nodes)
+        unsure |= any(member.role is Role.NOT_READY for member in health.members)
+        return view.at - began >= (SETTLE_S if unsure else MIN_S)
+
+    await monitor.wait_for(complete, 2 * SETTLE_S + 4 * settings.poll_timeout_s)
+    await UnlistedMembers().check(cluster)
+    return monitor.health.refresh(monitor.view)
+
+
+def status_text(health: ClusterHealth, width: int) -> str:
+    """The headline, the member table and the findings, for a terminal of this width."""
+    findings = [wrapped(f"{severity}: {text}", min(width, 100)) for severity, text in findings_table(health).rows]
+    return "\n\n".join(filter(None, (health_headline(health), members_table(health).text(width), "\n".join(findings))))

@@ -1,0 +1,39 @@
+"""Asks the cluster about the members that have no endpoint, on a system whose metrics don't tell."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+
+from confman_tui.clients.bounds import HEALTH_BYTES
+from confman_tui.core.errors import ClusterError
+from confman_tui.session.target.connection import Connection
+from confman_tui.systems.members import ReportsLiveness
+
+EVERY_S = 5.0
+
+
+class UnlistedMembers:
+    """Sends nothing while all members are listed."""
+
+    def __init__(self) -> None:
+        self.requests = 0
+
+    async def check(self, cluster: Connection) -> None:
+        """Ask once. After a failure the members just remain unobserved."""
+        system, monitor = cluster.system, cluster.monitor
+        view = monitor.view
+        if not (view.membership.unlisted and view.leader and view.ready and isinstance(system, ReportsLiveness)):
+            return
+        self.requests += 1
+        with suppress(ClusterError, ValueError, KeyError, TypeError, RecursionError):
+            response = await cluster.client.invoke(view.ready[0], system.liveness_request, HEALTH_BYTES)
+            failed = system.failed_members(response.body)
+            live = tuple(member.id for member in view.membership.members if member.id not in failed)
+            monitor.health.tracker.take_live_peers(view.ready[0], live, view.at)
+
+    async def follow(self, cluster: Connection) -> None:
+        """Ask regularly, until cancelled."""
+        while True:
+            await self.check(cluster)
+            await asyncio.sleep(EVERY_S)

@@ -1,0 +1,31 @@
+"""Consul's health data, and the default limit of its autopilot."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any, Final
+
+from confman_tui.systems.interface import line
+from confman_tui.systems.vitals import HealthLimits, HealthSeries, Limit, Vitals, unsigned
+
+SERIES: Final = HealthSeries(
+    hints={
+        415: 'set telemetry.prometheus_retention_time (such as "60s") in the agent\'s configuration and restart it',
+        403: "use a token with agent:read",
+    }
+)
+LIMITS: Final = HealthLimits(
+    lag_entries=Limit(250, 250, "Check the server's disk, CPU and network (the limit is autopilot's MaxTrailingLogs).")
+)
+
+
+def vitals_of(version: str, raft: Mapping[str, Any]) -> Vitals:
+    """Read ``Stats.raft`` of ``/v1/agent/self``."""
+    return Vitals(version, unsigned(raft.get("commit_index")), unsigned(raft.get("applied_index")))
+
+
+def failed_servers(autopilot_health: bytes) -> tuple[str, ...]:
+    """The IDs of the servers that are not alive according to gossip. Raises ValueError, KeyError or TypeError."""
+    servers = json.loads(autopilot_health)["Servers"]
+    return tuple(line(server["ID"]) for server in servers if server["SerfStatus"] != "alive")

@@ -1,0 +1,43 @@
+"""etcd's health data, and the limits from its FAQ and its alerting rules (contrib/mixin)."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Any, Final
+
+from confman_tui.systems.interface import line
+from confman_tui.systems.vitals import Alarm, HealthLimits, HealthSeries, Limit, Vitals, unsigned
+
+SERIES: Final = HealthSeries(quota="etcd_server_quota_backend_bytes", peers="etcd_network_active_peers")
+
+_FREE_SPACE: Final = "Run `etcdctl compact REVISION` and `etcdctl defrag --cluster`, or raise --quota-backend-bytes"
+LIMITS: Final = HealthLimits(
+    fsync_p99_ms=Limit(10, 500, "Give etcd a faster or dedicated disk: slow fsyncs delay writes and cause elections."),
+    # A member rejects proposals while it has more than 5,000 committed entries to apply.
+    lag_entries=Limit(5000, 5000, "Check the member's disk, CPU and network."),
+    quota_share=Limit(0.8, 0.95, f"{_FREE_SPACE}. At the quota, etcd refuses all writes."),
+    alarm_advice={
+        "NOSPACE": f"{_FREE_SPACE}. Then run `etcdctl alarm disarm`.",
+        "CORRUPT": "Replace the corrupt member or restore a snapshot. Then run `etcdctl alarm disarm`.",
+    },
+)
+
+_ALARM: Final = re.compile(r"(?:memberID:\s*(\d{1,20})\s+)?alarm:\s*([A-Z_]{1,20})")
+_MAX_ERRORS: Final = 64
+
+
+def vitals_of(status: Mapping[str, Any]) -> Vitals:
+    """Read a status response. Its ``errors`` list the alarms of all members; asking for them directly would append an
+    entry to the Raft log."""
+    errors = status.get("errors")
+    matches = [_ALARM.search(line(text, 100)) for text in errors[:_MAX_ERRORS]] if isinstance(errors, list) else []
+    return Vitals(
+        version=line(status.get("version")),
+        commit_index=unsigned(status.get("raftIndex")),
+        applied_index=unsigned(status.get("raftAppliedIndex")),
+        db_bytes=unsigned(status.get("dbSize")),
+        db_in_use_bytes=unsigned(status.get("dbSizeInUse")),
+        quota_bytes=unsigned(status.get("dbSizeQuota")),
+        alarms=tuple(Alarm(found[2], found[1] or "", found[2] in LIMITS.alarm_advice) for found in matches if found),
+    )

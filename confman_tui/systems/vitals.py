@@ -1,0 +1,70 @@
+"""What a system reports about a member's health, and the limits that apply. All of it is optional."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True, slots=True)
+class Alarm:
+    """An alarm that is active in the cluster."""
+
+    name: str
+    raft_id: str = ""
+    """Of the member that raised it."""
+    blocks_writes: bool = True
+
+
+@dataclass(frozen=True, slots=True)
+class Vitals:
+    """The health data in a status response. None: not reported."""
+
+    version: str = ""
+    commit_index: int | None = None
+    applied_index: int | None = None
+    db_bytes: int | None = None
+    """Size of the database file, which is what counts against the quota."""
+    db_in_use_bytes: int | None = None
+    quota_bytes: int | None = None
+    alarms: tuple[Alarm, ...] | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class HealthSeries:
+    """Names of the Prometheus series with health data; empty where the system has none."""
+
+    quota: str = ""
+    """In bytes."""
+    commits: str = ""
+    """A counter of committed entries, for a system whose status has no commit index."""
+    peers: str = ""
+    """1 for each connected peer, with its member ID in the label ``Remote``."""
+    hints: Mapping[int, str] = field(default_factory=dict)
+    """How to get metrics, by the HTTP status with which they are refused."""
+
+
+@dataclass(frozen=True, slots=True)
+class Limit:
+    """Above ``warning`` a value gets a finding; above ``degraded`` the cluster is degraded."""
+
+    warning: float
+    degraded: float
+    advice: str
+
+
+@dataclass(frozen=True, slots=True)
+class HealthLimits:
+    """A system's documented limits. None: it documents none, so the value is shown but not checked."""
+
+    fsync_p99_ms: Limit | None = None
+    lag_entries: Limit | None = None
+    quota_share: Limit | None = None
+    alarm_advice: Mapping[str, str] = field(default_factory=dict)
+    """What to do, by the alarm's name."""
+
+
+def unsigned(value: object) -> int | None:
+    """Parse a 64-bit count that JSON carries as a number or a string; None if it is anything else."""
+    text = str(value)
+    return int(text) if text.isascii() and text.isdigit() and len(text) <= 20 and int(text) < 2**63 else None
