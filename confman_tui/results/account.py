@@ -18,6 +18,7 @@ from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteW
 from confman_tui.cluster.states import Fact
 from confman_tui.cluster.watched import Watched
 from confman_tui.faults.node_return import NodeReturn
+from confman_tui.history.streams import StreamSample, append_bounded
 from confman_tui.results.cluster_events import (
     ClusterChanged,
     ElectionMeasured,
@@ -25,6 +26,7 @@ from confman_tui.results.cluster_events import (
     FaultCaused,
     HealthChanged,
     ReturnMeasured,
+    StreamsSampled,
     WindowClosed,
     WritesAcknowledged,
 )
@@ -53,6 +55,7 @@ class Account:
         self.returns: list[NodeReturn] = []
         self.windows: deque[WriteWindow] = deque(maxlen=MOST_KEPT)
         """The periods without writes that are over."""
+        self.streams: list[StreamSample] = []
         self.watched = Watched()
         self.roles = Roles()
         self._open: WriteWindow | None = None
@@ -64,7 +67,7 @@ class Account:
     def copy(self) -> Account:
         """An independent copy."""
         kept = copy(self)
-        for name in ("faults", "windows", "watched", "roles", "_abandoned"):
+        for name in ("faults", "windows", "streams", "watched", "roles", "_abandoned"):
             setattr(kept, name, getattr(self, name).copy())
         return kept
 
@@ -91,6 +94,8 @@ class Account:
                 self._acknowledged(event)
             case HealthChanged(health):
                 self.watched.health.take(health)
+            case StreamsSampled(sample):
+                append_bounded(self.streams, sample)
             case FactObserved(fact):
                 self.roles.take(fact)
                 self.watched.take(fact)

@@ -11,6 +11,7 @@ from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.faults.node_return import NodeReturn
+from confman_tui.history.streams import StreamSample
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,6 +88,13 @@ class ReturnMeasured:
     returned: NodeReturn
 
 
+@dataclass(frozen=True, slots=True)
+class StreamsSampled:
+    """A second of a run with watchers or leases has ended."""
+
+    sample: StreamSample
+
+
 ClusterEvent = (
     ClusterChanged
     | HealthChanged
@@ -96,4 +104,5 @@ ClusterEvent = (
     | FaultCaused
     | ElectionMeasured
     | ReturnMeasured
+    | StreamsSampled
 )

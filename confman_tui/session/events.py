@@ -23,6 +23,7 @@ from confman_tui.results.cluster_events import FactObserved as FactObserved
 from confman_tui.results.cluster_events import FaultCaused as FaultCaused
 from confman_tui.results.cluster_events import HealthChanged as HealthChanged
 from confman_tui.results.cluster_events import ReturnMeasured as ReturnMeasured
+from confman_tui.results.cluster_events import StreamsSampled as StreamsSampled
 from confman_tui.results.cluster_events import WindowClosed as WindowClosed
 from confman_tui.results.cluster_events import WritesAcknowledged as WritesAcknowledged
 from confman_tui.results.model import DrillEnded as DrillEnded
@@ -401,6 +402,7 @@ Event = (
     | VerificationEnded
     | LateWritesFound
     | RegistersRead
+    | StreamsSampled
     | ReadsJudged
     | CheckEnded
     | DrillRoundEnded

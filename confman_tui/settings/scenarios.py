@@ -71,6 +71,7 @@ class Scenario:
         return self.workload.think_s
 
 
+_PACED_PUTS = ({OperationKind.PUT: 1.0}, (0.05, 0.1))
 CATALOGUE: tuple[Scenario, ...] = (
     Scenario("1", "write-1u", 1, 15.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=True),
     Scenario("2", "write-10u", 10, 15.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=True),
@@ -78,7 +79,11 @@ CATALOGUE: tuple[Scenario, ...] = (
     Scenario("4", "read-10u", 10, 15.0, Target.ANY, Workload.put_get(0.0), in_suite=True),
     Scenario("5", "mixed-10u", 10, 30.0, Target.ANY, Workload.put_get(0.2, (0.01, 0.05)), in_suite=True),
     Scenario("6", "write-stress-10u", 10, 15.0, Target.LEADER, Workload.put_get(1.0), in_suite=False),
+    Scenario("8", "watch-10u", 10, 15.0, Target.LEADER, Workload(*_PACED_PUTS, watchers=10), in_suite=False),
+    Scenario("9", "lease-10u", 10, 15.0, Target.LEADER, Workload(*_PACED_PUTS, leases=10), in_suite=False),
 )
+STREAM_PER_USER = ("watch-10u", "lease-10u")
+"""The scenarios that have as many watchers or leases as users."""
 
 
 WORKLOAD_KEY = "0"

@@ -150,7 +150,7 @@ class ConfmanApp(
                 self._loop_of_app.call_soon_threadsafe(self.post_message, QuitRequested(exit_code, at_once=True))
 
     def on_quit_requested(self, message: QuitRequested) -> None:
-        self.forced_exit = message.exit_code
+        self.forced_exit = message.exit_code or self.forced_exit
         if message.at_once:
             self.leave_at_once()
         else:

@@ -33,7 +33,7 @@ from textual.strip import Strip
 from textual.style import Style as VisualStyle
 from textual.widget import MountError, Widget
 
-from confman_tui.core.errors import EXIT_CRASH
+from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED
 from confman_tui.tui.escape_codes import SegmentWriter
 
 TOO_LATE = (MountError, NoMatches, ScreenStackError)
@@ -329,7 +329,7 @@ class EnduringDriver(LinuxDriver):
 
     def __init__(self, app: App[Any], **options: Any) -> None:
         super().__init__(app, **options)
-        self._leave = getattr(app, "request_quit", app.exit)
+        self._leave = partial(getattr(app, "request_quit", app.exit), EXIT_INTERRUPTED)
         self._file = cast(Any, _EnduringFile(sys.__stderr__ or sys.stderr, lambda: self._leave()))
 
     def _sigcont_application(self, *_: object) -> None:
@@ -346,7 +346,7 @@ class EnduringDriver(LinuxDriver):
         self._app.call_later(self._app.refresh, layout=True)
 
     def run_input_thread(self) -> None:
-        """Read keys until the end. A closed terminal is a normal end, not a defect."""
+        """Read keys until the end. A closed terminal is an interruption, not a defect."""
         linux_driver.XTermParser = PatientParser  # type: ignore[attr-defined]
         # Textual insists on UTF-8: an umlaut typed in Latin-1, or an old terminal's mouse, would end the app.
         decoder = partial(codecs.getincrementaldecoder(sys.stdin.encoding), "ignore")

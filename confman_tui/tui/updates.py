@@ -35,6 +35,7 @@ from confman_tui.session.events import (
     ScenarioStarted,
     SeriesEnded,
     SeriesStepEnded,
+    StreamsSampled,
     ThresholdsChanged,
     VerificationEnded,
     WatchModeChanged,
@@ -104,7 +105,7 @@ def apply(state: UiState, event: Event, now: float) -> bool:
     if isinstance(event, WatchModeChanged):
         state.watch = event
         return False
-    if isinstance(event, MetricsScraped):
+    if isinstance(event, StreamsSampled | MetricsScraped):
         return False  # the history keeps it
     if isinstance(event, GeneratorWatched):
         state.generator = event.sample

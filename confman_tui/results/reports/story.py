@@ -10,6 +10,7 @@ from itertools import cycle, groupby, starmap
 from math import ceil
 
 from confman_tui.cluster.states import STATE_WORDS, ClusterView, NodeState, NodeView
+from confman_tui.history.streams import StreamSample
 from confman_tui.load.run_model import Cause
 from confman_tui.results.account import Account, Happening, outage_words
 from confman_tui.results.files.timeline_rows import Timeline, TimelineRow
@@ -64,6 +65,7 @@ class Story:
     flags: tuple[Mark, ...]
     """What happened; the role of each is its `Kind`."""
     warmup_s: float
+    streams: tuple[StreamSample, ...] = ()
 
 
 def story_of(
@@ -96,6 +98,7 @@ def story_of(
         gaps=gaps,
         flags=tuple(Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in happened if one.at > since),
         warmup_s=sum(row.seconds for row in rows if row.warmup),
+        streams=tuple(account.streams),
     )
 
 

@@ -12,6 +12,7 @@ from confman_tui.results.account import Kind
 from confman_tui.results.files.timeline_rows import TimelineRow
 from confman_tui.results.formatting import one_line, short_node
 from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Point, Unit
+from confman_tui.results.graphs.of_streams import LEASES, WATCHES, StreamView
 from confman_tui.results.graphs.over_time import failure_lines, latency_lines, points_of
 from confman_tui.results.reports.drawing import Picture, lanes, picture
 from confman_tui.results.reports.story import Lane, Span, Story
@@ -30,7 +31,8 @@ _NO_WRITES = {"no-writes": "no write acknowledged"}
 def over_time(story: Story) -> list[Picture]:
     """Throughput, latency, failures (where there were any) and the cluster's lanes, on one axis."""
     graphs = ((throughput(story), 170), (_latency(story), 190), (_failures(story), 90)) if story.rows else ()
-    return [*(picture(graph, height) for graph, height in graphs if graph is not None), _lanes(story)]
+    streams = [(_streams(story, view), 170) for view in (WATCHES, LEASES)]
+    return [*(picture(graph, height) for graph, height in (*graphs, *streams) if graph is not None), _lanes(story)]
 
 
 def _axis(length_s: float) -> Axis:
@@ -79,6 +81,16 @@ def _latency(story: Story) -> Graph | None:
     about = "Milliseconds (logarithmic), of the requests that succeeded in each second."
     about += _coarse_words(story, "the greatest of")
     return Graph("Latency", about, _axis(story.length_s), Axis.around(held), tuple(lines), _marks(story))
+
+
+def _streams(story: Story, view: StreamView) -> Graph | None:
+    """Watch events or lease renewals by member; None if the run had none."""
+    lines = view.lines(story.streams, story.origin, short_node, [f"node-{number}" for number in range(9)])
+    values = [point[1] for line in lines for point in line.points if point]
+    if not values:
+        return None
+    title, about = f"{view.title.capitalize()} latency", f"{view.about} At the end: {view.status(story.streams[-1])}."
+    return Graph(title, about, _axis(story.length_s), Axis.around(values), tuple(lines), _marks(story))
 
 
 def _failures(story: Story) -> Graph | None:

@@ -52,6 +52,8 @@ class History:
         """What the readers of registers saw."""
         self.metrics = MetricsHistory()
         """What the nodes report of themselves."""
+        self.streaming = (False, False)
+        """Whether the latest run has watchers, and whether it has leases."""
         self._health: dict[str, _Health] = {}
         self._scenarios: deque[ScenarioSpan] = deque(maxlen=MOST_KEPT)
 
@@ -76,7 +78,10 @@ class History:
                 self.reads.add(event)
             case events.MetricsScraped(scrape):
                 self.metrics.add(scrape)
+            case events.StreamsSampled(second):
+                self.streaming = (second.silence_s is not None, second.alive is not None)
             case events.ScenarioStarted():
+                self.streaming = (False, False)
                 self._scenario_started(event)
             case events.ScenarioEnded():
                 self._scenario_ended(event)

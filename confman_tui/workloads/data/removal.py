@@ -16,6 +16,7 @@ from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests, Progre
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import BEGINNING, SHARED_NAMESPACES, TIERS, is_ours, namespaces_of, owner_namespace
 from confman_tui.workloads.data.lease import Owner, owners
+from confman_tui.workloads.streams.lease_registry import revoke_registered
 
 PASSES = 5
 """How often a namespace is emptied again when late writes keep filling it."""
@@ -135,6 +136,7 @@ async def remove(
 
     async def delete(name: str) -> None:
         nonlocal done
+        await revoke_registered(client, requests, name)
         await requests.do(lambda leader: client.delete_namespace(leader, name))
         await _empty(client, requests, name)
         done += 1

@@ -1,0 +1,24 @@
+"""The faults around a moment, for evidence."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from confman_tui.cluster.elections import Fault
+from confman_tui.history.finding import Bar
+
+
+def host(node: str) -> str:
+    """A node's base URL without its scheme."""
+    return node.rpartition("://")[2]
+
+
+def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:
+    """The last few faults and recoveries within a period."""
+    return [Bar(fault.node, fault.at, fault.at, str(fault.kind)) for fault in faults if start <= fault.at <= end][-4:]
+
+
+def after_fault(faults: Sequence[Fault], at: float) -> str:
+    """A clause that places a moment after the latest fault or recovery; empty if there was none."""
+    latest = next((fault for fault in reversed(faults) if fault.at <= at), None)
+    return f", {at - latest.at:.2f} s after {latest.kind} {host(latest.node)}" if latest else ""

@@ -1,0 +1,179 @@
+"""Checks that no lease ends while an acknowledged renewal covers it.
+
+A renewal covers its TTL from the moment it was sent, and a lease is gone from the moment that news arrived. Delays on
+either side can therefore hide a violation, but never invent one.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import dataclass
+from enum import StrEnum
+
+from confman_tui.checks.fault_context import after_fault, fault_bars, host
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.history.finding import Bar, Evidence, Finding, Status
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.streams import FINAL, LEASE_KINDS, is_announcement
+from confman_tui.systems.streams.interface import LeaseState
+
+_CLOCK_DRIFT = 0.01
+"""By how much a server's clock may run faster than ours."""
+_SHOWN = 4
+
+
+class Ending(StrEnum):
+    """How a lease was lost, worst first. The values are the names of their counts in JSON."""
+
+    REVOKED = "revoked_early"
+    UNEXPLAINED = "unexplained"
+    EXPIRED = "expired"
+    NODE_REMOVED = "node_removed"
+
+
+_TEXT = {
+    Ending.REVOKED: "revoked despite an acknowledged renewal",
+    Ending.UNEXPLAINED: "ended early, perhaps with their node (the token needs node:read to tell)",
+    Ending.EXPIRED: "expired because renewals couldn't get through",
+    Ending.NODE_REMOVED: "ended because Consul removed their node",
+}
+_EARLY: dict[int, Ending] = {LeaseState.GONE: Ending.REVOKED, LeaseState.GONE_UNEXPLAINED: Ending.UNEXPLAINED}
+
+
+@dataclass(slots=True)
+class _Lease:
+    promise: Operation
+    """The last acknowledged grant or renewal."""
+    denial: Operation | None = None
+    """The first renewal since then that reported it gone."""
+    failed: int = 0
+    """Failed renewals since then."""
+
+    @property
+    def covered_until(self) -> float:
+        return self.promise.start + self.promise.revision * (1 - _CLOCK_DRIFT)
+
+
+class LeaseAudit:
+    """Follows the leases of a run, one operation at a time: live, and again over the saved history."""
+
+    def __init__(self) -> None:
+        self.expected = self.granted = self.failed = self.ttl_s = 0
+        self.longest_gap_s = 0.0
+        """Between two acknowledged renewals of one lease."""
+        self.latencies = Counter[int]()
+        """Of acknowledged renewals, in units of 10 µs."""
+        self.lost: dict[Ending, list[_Lease]] = {ending: [] for ending in Ending}
+        self.settled: set[int] = set()
+        """Holders whose lease's fate is known after the run."""
+        self._held: dict[str, _Lease] = {}
+
+    def alive(self, at: float) -> int:
+        """How many leases a renewal covers at this moment."""
+        return sum(lease.denial is None and lease.covered_until > at for lease in self._held.values())
+
+    def take(self, operation: Operation) -> None:
+        """Take the next operation."""
+        lease = self._held.get(operation.key)
+        if is_announcement(operation):
+            self.expected = operation.value
+        elif operation.kind is Kind.LEASE_GRANT:
+            self.granted += 1
+            self.ttl_s = max(self.ttl_s, operation.revision)
+            self._held[operation.key] = _Lease(operation)
+        elif lease is not None and operation.kind is Kind.LEASE_RENEW:
+            self._renewed(lease, operation)
+        elif lease is not None and operation.ok:
+            self._checked(lease, operation)
+
+    def _renewed(self, lease: _Lease, renewal: Operation) -> None:
+        if not renewal.ok:
+            self.failed += 1
+            lease.failed += 1
+        elif not renewal.revision:
+            lease.denial = lease.denial or renewal
+        else:
+            self.latencies[round((renewal.end - renewal.start) * 1e5)] += 1
+            self.longest_gap_s = max(self.longest_gap_s, renewal.end - lease.promise.end)
+            self._held[renewal.key] = _Lease(renewal)
+            if renewal.value == FINAL:
+                self.settled.add(renewal.client)
+
+    def _checked(self, lease: _Lease, check: Operation) -> None:
+        if check.revision == LeaseState.ALIVE:
+            lease.denial = None
+            return
+        lease.denial = lease.denial or check
+        early = lease.denial.end < lease.covered_until
+        if check.revision == LeaseState.NODE_REMOVED:
+            ending = Ending.NODE_REMOVED
+        else:
+            ending = _EARLY.get(check.revision, Ending.UNEXPLAINED) if early else Ending.EXPIRED
+        self.lost[ending].append(self._held.pop(check.key))
+        if check.value == FINAL:
+            self.settled.add(check.client)
+
+
+def check_leases(history: RunHistory) -> Finding | None:
+    """The finding about a run's leases or sessions; None if it had none."""
+    audit = LeaseAudit()
+    for operation in history.log.of(*LEASE_KINDS):
+        audit.take(operation)
+    if not audit.expected:
+        return None
+    noun = "sessions" if history.system == "consul" else "leases"
+    lost = {ending: len(leases) for ending, leases in audit.lost.items()}
+    unsettled = max(0, audit.expected - len(audit.settled))
+    parts = [f"{count:,} of {audit.granted:,} {noun} {_TEXT[ending]}" for ending, count in lost.items() if count]
+    parts += [f"{unsettled:,} of {audit.expected:,} {noun} could not be checked after the run"] if unsettled else []
+    if lost[Ending.REVOKED]:
+        status, brief = Status.FAILED, f"{noun} revoked early"
+    elif unsettled or lost[Ending.UNEXPLAINED]:
+        status, brief = Status.INCONCLUSIVE, f"{noun} not checked"
+    elif parts:
+        status, brief = Status.WARNING, f"{noun} {'expired' if lost[Ending.EXPIRED] else 'ended with their node'}"
+    else:
+        status, brief = Status.PASSED, ""
+        parts = [
+            f"{audit.granted:,} of {audit.granted:,} {noun} kept alive",
+            f"longest renewal gap {audit.longest_gap_s:.2f} s",
+        ]
+    ranks = [rank / 100 for rank in nearest_ranks(audit.latencies, (50, 99))] if audit.latencies else (None, None)
+    metrics = {
+        "leases": audit.expected,
+        "granted": audit.granted,
+        "ttl_s": audit.ttl_s,
+        "renewals": audit.latencies.total(),
+        "renewals_failed": audit.failed,
+        "renewal_p50_ms": ranks[0],
+        "renewal_p99_ms": ranks[1],
+        "longest_renewal_gap_s": round(audit.longest_gap_s, 3),
+        **{ending.value: count for ending, count in lost.items()},
+        "unchecked": unsettled,
+    }
+    summary = f"{'; '.join(parts)} (TTL {audit.ttl_s} s)"
+    return Finding("leases", status, summary, brief=brief, metrics={**metrics}, evidence=_evidence(audit, history))
+
+
+def _evidence(audit: LeaseAudit, history: RunHistory) -> Evidence:
+    """The first few leases that were lost in the worst way."""
+    ending = next((ending for ending in Ending if audit.lost[ending]), None)
+    if ending is None:
+        return Evidence()
+    notes, bars = [], []
+    for lease in audit.lost[ending][:_SHOWN]:
+        promise, denial = lease.promise, lease.denial or lease.promise
+        verb = "granted" if promise.kind is Kind.LEASE_GRANT else "renewed"
+        failed = f" Failed renewals in between: {lease.failed}." if lease.failed else ""
+        notes.append(
+            f"{promise.key}: {verb} for {promise.revision} s through {host(promise.node)} at "
+            f"{promise.start - history.started:.2f} s; {host(denial.node)} reported it gone "
+            f"{denial.end - promise.start:.2f} s later{after_fault(history.faults, denial.end)}.{failed}"
+        )
+        bars += [
+            Bar(promise.key, promise.start, promise.start + promise.revision, f"{verb} for {promise.revision} s"),
+            Bar(promise.key, denial.end, denial.end, "gone", ending is Ending.REVOKED),
+        ]
+    faults = fault_bars(history.faults, bars[0].start - 3 * audit.ttl_s, bars[-1].end)
+    return Evidence(tuple(notes), (*faults, *bars))

@@ -1,0 +1,232 @@
+"""Checks the events that watchers got, and measures their latency and silences.
+
+etcd promises every change once and in order. A blocking query of Consul promises only a value that was written, and
+in the end the newest one.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections import Counter, defaultdict
+from dataclasses import dataclass, field
+
+from confman_tui.checks.fault_context import after_fault, fault_bars, host
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.history.finding import Bar, Evidence, Finding, Status
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.streams import FINAL, WATCH_KINDS, is_announcement
+from confman_tui.history.write_outcome import WriteOutcome
+
+_SHOWN = 5
+_VIOLATIONS = {
+    "missing": "missing",
+    "duplicated": "duplicated",
+    "out_of_order": "out of order",
+    "wrong": "with a wrong value",
+}
+"""Their names in JSON, and in sentences."""
+
+
+class WatchTimes:
+    """Latencies and silences, one operation at a time: live, and again over the saved history."""
+
+    def __init__(self) -> None:
+        self.latencies: defaultdict[str, Counter[int]] = defaultdict(Counter)
+        """In units of 10 µs: by member, and of all events under the empty name."""
+        self.silence = Bar("", 0.0, 0.0, "no events")
+        """The longest time between two events of a watcher, with the member that fell silent."""
+        self._opened: dict[int, float] = {}
+        self._last: dict[int, Operation] = {}
+
+    def take(self, operation: Operation) -> float | None:
+        """Take the next operation. Returns the latency in seconds if it is an event that counts for its member."""
+        if operation.kind is Kind.WATCH_OPEN:
+            self._opened[operation.client] = operation.start
+        if operation.kind is not Kind.WATCH_EVENT or operation.start == operation.end:
+            return None
+        self._extend(self._last.get(operation.client, operation), operation.end)
+        self._last[operation.client] = operation
+        latency = operation.end - operation.start
+        self.latencies[""][round(latency * 1e5)] += 1
+        if operation.start < self._opened.get(operation.client, 0.0):
+            return None  # the watcher is catching up, and this member did not cause the delay
+        self.latencies[operation.node][round(latency * 1e5)] += 1
+        return latency
+
+    def longest_silence_s(self, until: float) -> float:
+        """Including silences that still last at this moment."""
+        for last in self._last.values():
+            self._extend(last, until)
+        return self.silence.end - self.silence.start
+
+    def _extend(self, last: Operation, until: float) -> None:
+        if until - last.end > self.silence.end - self.silence.start:
+            self.silence = Bar(last.node, last.end, until, "no events")
+
+
+@dataclass(slots=True)
+class _Position:
+    """How far one watcher has come."""
+
+    revision: int
+    gaps: list[tuple[int, Operation]] = field(default_factory=list)
+    """Where it skipped changes: the revision before the gap, and the event after it."""
+    late: set[int] = field(default_factory=set)
+    """Skipped revisions that came after all."""
+
+
+class _Delivery:
+    """Compares each watcher's events with all changes known: the acknowledged ones, and those that anyone saw."""
+
+    def __init__(self, history: RunHistory) -> None:
+        self.watchers = self.final = 0
+        self.every_event = False
+        self.counts = Counter[str]()
+        self.examples: list[tuple[Operation, str]] = []
+        self._values: dict[int, int] = {}
+        self._acknowledged: dict[int, int] = {}
+        """The revision of each number whose write was acknowledged."""
+        self._positions: dict[int, _Position] = {}
+        for operation in history.log.of(*WATCH_KINDS):
+            self._learn(operation)
+        self._revisions = sorted(self._values)
+        for operation in history.log.of(Kind.WATCH_OPEN, Kind.WATCH_EVENT):
+            if operation.kind is Kind.WATCH_EVENT:
+                self._event(operation)
+            elif not is_announcement(operation):
+                self._opened(operation)
+        for position in self._positions.values():
+            self._count_missing(position)
+        done = sum(0 < self.final <= position.revision for position in self._positions.values())
+        self.counts["unchecked"] = max(0, self.watchers - done)
+
+    def _learn(self, operation: Operation) -> None:
+        if is_announcement(operation):
+            self.watchers, self.every_event = operation.value, bool(operation.revision)
+        elif operation.kind is Kind.WATCH_EVENT:
+            self._values.setdefault(operation.revision, operation.value)
+        elif operation.kind is Kind.WATCH_PUT and operation.ok:
+            self.counts["writes"] += 1
+            self._values[operation.revision] = operation.value
+            self._acknowledged[operation.value] = operation.revision
+            self.final = operation.revision if operation.client == FINAL else self.final
+
+    def _opened(self, operation: Operation) -> None:
+        position = self._positions.get(operation.client)
+        if position is None:
+            self._positions[operation.client] = _Position(operation.revision)
+        elif operation.outcome is WriteOutcome.CONFLICT:
+            self.counts["compacted"] += len(self._between(position.revision, operation.revision + 1))
+            position.revision = operation.revision
+        else:
+            self.counts["resumed" if operation.ok else "moved_at_end"] += 1
+
+    def _event(self, event: Operation) -> None:
+        revision, written = event.revision, self._values[event.revision]
+        position = self._positions.setdefault(event.client, _Position(0))
+        self.counts["events"] += 1
+        if event.value != written:
+            self._violation("wrong", event, f"got value {event.value} for revision {revision}, which wrote {written}")
+        elif self.every_event and (acknowledged := self._acknowledged.get(written, revision)) != revision:
+            self._violation("wrong", event, f"got the value of revision {acknowledged} for revision {revision}")
+        if revision > position.revision:
+            if self.every_event and self._between(position.revision, revision):
+                position.gaps.append((position.revision, event))
+            position.revision = revision
+        elif self.every_event:
+            gap = bisect_left(position.gaps, revision, key=lambda one: one[0]) - 1
+            if gap >= 0 and revision < position.gaps[gap][1].revision and revision not in position.late:
+                position.late.add(revision)
+                self._violation("out_of_order", event, f"got revision {revision} after {position.revision}")
+            else:
+                self._violation("duplicated", event, f"got revision {revision} again")
+
+    def _count_missing(self, position: _Position) -> None:
+        for before, event in position.gaps:
+            skipped = (self._revisions[index] for index in self._between(before, event.revision))
+            if missing := [revision for revision in skipped if revision not in position.late]:
+                more = f" and {len(missing) - 1:,} more" if len(missing) > 1 else ""
+                text = f"got revision {event.revision}, but never {missing[0]}{more}"
+                self._violation("missing", event, text, len(missing))
+
+    def _between(self, low: int, high: int) -> range:
+        """Indexes of the known revisions strictly between two."""
+        return range(bisect_right(self._revisions, low), bisect_left(self._revisions, high))
+
+    def _violation(self, kind: str, event: Operation, text: str, count: int = 1) -> None:
+        self.counts[kind] += count
+        if len(self.examples) < _SHOWN:
+            self.examples.append((event, text))
+
+
+def check_watches(history: RunHistory) -> Finding | None:
+    """The finding about a run's watches; None if it had none."""
+    delivery, times = _Delivery(history), WatchTimes()
+    if not delivery.watchers:
+        return None
+    for operation in history.log.of(Kind.WATCH_OPEN, Kind.WATCH_EVENT):
+        times.take(operation)
+    silence_s = round(times.longest_silence_s(history.ended), 3)
+    names = ("writes", "events", *_VIOLATIONS, "resumed", "compacted", "moved_at_end", "unchecked")
+    metrics: dict[str, int | float | str | None] = {"watchers": delivery.watchers}
+    metrics |= {name: delivery.counts[name] for name in names}
+    if not delivery.every_event:
+        metrics |= dict.fromkeys(("missing", "duplicated", "out_of_order"))
+    metrics |= dict.fromkeys(("p50_ms", "p99_ms", "max_ms"))
+    metrics |= {"longest_silence_s": silence_s, "longest_silence_member": times.silence.lane or None}
+    status, brief, summary = _verdict(delivery)
+    notes = []
+    for node, latencies in sorted(times.latencies.items()):
+        p50, p99, worst = (rank / 100 for rank in nearest_ranks(latencies, (50, 99, 100)))
+        suffix = f"@{host(node)}" if node else ""
+        metrics |= {f"p50_ms{suffix}": p50, f"p99_ms{suffix}": p99, f"max_ms{suffix}": worst}
+        if node:
+            notes.append(f"{host(node)}: write-to-event p50 {p50:,.1f} ms, p99 {p99:,.1f} ms, max {worst:,.1f} ms.")
+        else:
+            summary += f"; write-to-event p99 {p99:,.1f} ms; longest silence {silence_s:.2f} s"
+    evidence = _violations(delivery, history) if delivery.examples else _silence(times.silence, notes, history)
+    return Finding("watches", status, summary, brief=brief, metrics=metrics, evidence=evidence)
+
+
+def _verdict(delivery: _Delivery) -> tuple[Status, str, str]:
+    counts = delivery.counts
+    events, watchers = f"{counts['events']:,} events", f"of {delivery.watchers:,} watchers"
+    if found := [f"{counts[name]:,} {text}" for name, text in _VIOLATIONS.items() if counts[name]]:
+        return Status.FAILED, "watch violation", f"{events}: {', '.join(found)}"
+    if counts["unchecked"]:
+        text = f"{counts['unchecked']:,} {watchers} did not catch up after the run"
+        return Status.INCONCLUSIVE, "watches not checked", text
+    if counts["compacted"]:
+        return (
+            Status.WARNING,
+            "events compacted",
+            f"{events}; {counts['compacted']:,} more were compacted before delivery",
+        )
+    if counts["moved_at_end"]:
+        return Status.WARNING, "silent watch", f"{events}; the last ones came only after leaving a silent member"
+    promise = "none missing, duplicated or out of order" if delivery.every_event else "all as written, newest delivered"
+    return Status.PASSED, "", f"{events}, {promise}"
+
+
+def _violations(delivery: _Delivery, history: RunHistory) -> Evidence:
+    notes = [
+        f"Watcher {event.client} on {host(event.node)} {text} "
+        f"(at {event.end - history.started:.2f} s{after_fault(history.faults, event.end)})."
+        for event, text in delivery.examples
+    ]
+    bars = [Bar(f"watcher {event.client}", event.start, event.end, text, True) for event, text in delivery.examples]
+    faults = fault_bars(history.faults, min(bar.start for bar in bars) - 10.0, max(bar.end for bar in bars))
+    return Evidence(tuple(notes), (*faults, *bars))
+
+
+def _silence(silence: Bar, notes: list[str], history: RunHistory) -> Evidence:
+    """The notes, and the longest silence if it began with a fault."""
+    faults = fault_bars(history.faults, silence.start - 1.0, silence.end)
+    if not faults:
+        return Evidence(tuple(notes))
+    note = (
+        f"The longest silence, {silence.end - silence.start:.2f} s, was of a watcher on {host(silence.lane)} "
+        f"around {faults[0].label} {host(faults[0].lane)}."
+    )
+    return Evidence((*notes, note), (*faults, silence))

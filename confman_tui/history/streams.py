@@ -1,0 +1,78 @@
+"""How watches and leases are recorded.
+
+| kind | client | value | revision |
+|---|---|---|---|
+| ``WATCH_PUT`` | `FINAL` for the last write | the number written | of the write |
+| ``WATCH_OPEN`` | watcher | | the watch begins after it |
+| ``WATCH_OPEN``, ``CONFLICT`` | watcher | the last revision delivered | the last one skipped by a compaction |
+| ``WATCH_OPEN``, ``UNKNOWN`` | watcher that was moved off a silent member at the end | | |
+| ``WATCH_EVENT`` | watcher | the number delivered | of the event |
+| ``LEASE_GRANT`` | holder | | TTL in seconds |
+| ``LEASE_RENEW`` | holder | `FINAL` after the run | TTL in seconds; 0: reported gone |
+| ``LEASE_CHECK`` | holder | `FINAL` after the run | a `LeaseState` |
+
+An event starts when its write was sent. The key of a lease operation is the lease's ID.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.write_outcome import WriteOutcome
+
+FINAL = 1
+MAX_SAMPLES = 1200
+WATCH_KINDS = (Kind.WATCH_PUT, Kind.WATCH_OPEN, Kind.WATCH_EVENT)
+LEASE_KINDS = (Kind.LEASE_GRANT, Kind.LEASE_RENEW, Kind.LEASE_CHECK)
+
+
+def announcement(kind: Kind, clients: int, at: float, *, every_event: bool = False) -> Operation:
+    """The first record, which tells a check how many clients to expect, so that it can't pass without them."""
+    return Operation(kind, "", "", clients, at, at, "", WriteOutcome.NOT_SENT, revision=int(every_event))
+
+
+def is_announcement(operation: Operation) -> bool:
+    """Whether `announcement` made it."""
+    return operation.outcome is WriteOutcome.NOT_SENT
+
+
+@dataclass(frozen=True, slots=True)
+class StreamSample:
+    """One second of watches and leases, for graphs."""
+
+    start: float
+    end: float
+    event_ms: dict[str, float] = field(default_factory=dict)
+    """By member: the max write-to-event latency."""
+    silence_s: float | None = None
+    """The longest silence of any watcher so far; None without watchers."""
+    renewal_ms: dict[str, float] = field(default_factory=dict)
+    """By member: the max latency of an acknowledged renewal."""
+    alive: int | None = None
+    """Leases that were renewed within their TTL; None without leases."""
+    expired: int = 0
+    revoked: int = 0
+    """Leases lost so far: legitimately, and despite an acknowledged renewal."""
+
+    @property
+    def stood_still(self) -> bool:
+        """Never: graphs draw all samples alike."""
+        return False
+
+    def merged(self, later: StreamSample) -> StreamSample:
+        """One sample with the worst of both."""
+
+        def worst(first: dict[str, float], second: dict[str, float]) -> dict[str, float]:
+            return {node: max(first.get(node, 0.0), second.get(node, 0.0)) for node in first | second}
+
+        events, renewals = worst(self.event_ms, later.event_ms), worst(self.renewal_ms, later.renewal_ms)
+        return replace(later, start=self.start, event_ms=events, renewal_ms=renewals)
+
+
+def append_bounded(samples: list[StreamSample], sample: StreamSample) -> None:
+    """Add a sample. Beyond `MAX_SAMPLES`, the two closest in the older half are merged."""
+    samples.append(sample)
+    if len(samples) > MAX_SAMPLES:
+        at = min(range(MAX_SAMPLES // 2), key=lambda index: samples[index + 1].end - samples[index].start)
+        samples[at : at + 2] = [samples[at].merged(samples[at + 1])]

@@ -1,0 +1,52 @@
+"""The messages between the program and the process of watchers and leases."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+import msgspec
+
+from confman_tui.clients.tls import TlsOptions
+from confman_tui.history.operation import Operation
+from confman_tui.history.streams import StreamSample
+from confman_tui.systems.interface import Access
+
+MODULE = "confman_tui.observer.stream_process"
+
+
+@dataclass(frozen=True, slots=True)
+class StreamOptions:
+    """The first message to the process."""
+
+    members: tuple[str, ...]
+    api_key: str = field(repr=False)
+    access: Access
+    tls: TlsOptions
+    namespace: str
+    watched_key: str
+    watchers: int
+    leases: int
+    ttl_s: int
+    clock_offset: float
+    """Seconds from the machine's monotonic clock to the program's clock."""
+
+
+class UseMembers(msgspec.Struct, frozen=True, tag=True):
+    """These members are ready now."""
+
+    members: tuple[str, ...]
+
+
+class Finish(msgspec.Struct, frozen=True, tag=True):
+    """The load has ended: let the watchers catch up, renew each lease once more, and exit."""
+
+
+class StreamReport(msgspec.Struct, frozen=True):
+    """What happened since the last report."""
+
+    operations: list[Operation]
+    sample: StreamSample | None = None
+    ready: bool = False
+    """Whether all watches were opened and all leases granted."""
+    error: str = ""
+    """Why the process gives up."""

@@ -1,0 +1,52 @@
+"""The lines of watches and leases over time, for the dashboard and for reports."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import cycle
+
+from confman_tui.history.streams import StreamSample
+from confman_tui.results.graphs.model import Line
+from confman_tui.results.graphs.over_time import points_of
+
+
+@dataclass(frozen=True, slots=True)
+class StreamView:
+    """One of the two graphs."""
+
+    title: str
+    about: str
+    latencies: Callable[[StreamSample], Mapping[str, float]]
+    status: Callable[[StreamSample], str]
+    """The state in a few words; empty if the sample has nothing for this graph."""
+
+    def lines(
+        self, samples: Sequence[StreamSample], origin: float, name: Callable[[str], str], roles: Sequence[str]
+    ) -> list[Line]:
+        """A line per member in milliseconds, with a gap where it delivered nothing. ``roles`` give the colours."""
+
+        def line(node: str, role: str) -> Line:
+            return Line(role, name(node), points_of(samples, origin, lambda one: self.latencies(one).get(node)))
+
+        return list(map(line, sorted({node for one in samples for node in self.latencies(one)}), cycle(roles)))
+
+
+def _lease_status(sample: StreamSample) -> str:
+    lost = ((sample.revoked, "revoked early"), (sample.expired, "expired"))
+    parts = [f"{count:,} {word}" for count, word in lost if count]
+    return "" if sample.alive is None else ", ".join([*parts, f"{sample.alive:,} alive"])
+
+
+WATCHES = StreamView(
+    "write-to-event",
+    "From sending a write to its watch event: the max per second on each member, in ms (logarithmic).",
+    lambda sample: sample.event_ms,
+    lambda sample: "" if sample.silence_s is None else f"longest silence {sample.silence_s:.2f} s",
+)
+LEASES = StreamView(
+    "lease renewal",
+    "Acknowledged renewals: the max per second through each member, in ms (logarithmic).",
+    lambda sample: sample.renewal_ms,
+    _lease_status,
+)

@@ -1,0 +1,196 @@
+"""The watchers and leases of one run: starts their process, records what it reports, and removes what it created."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import secrets
+import time
+from contextlib import suppress
+
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
+from confman_tui.clients.stopping import unless_stopped
+from confman_tui.core.child_process.pipes import MessagePipe
+from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.streams import StreamSample, announcement
+from confman_tui.load.open_files import allow
+from confman_tui.load.run_model import RunPlan
+from confman_tui.observer.stream_messages import MODULE, Finish, StreamOptions, StreamReport, UseMembers
+from confman_tui.results.cluster_events import StreamsSampled
+from confman_tui.session.events import Level, NoticeGiven, Sink
+from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.settings.scenarios import STREAM_PER_USER
+from confman_tui.systems import SYSTEMS
+from confman_tui.systems.streams import STREAMS
+from confman_tui.workloads.streams.lease_registry import revoke_registered
+from confman_tui.workloads.streams.leases import MAX_RENEWALS_PER_S, RENEWALS_PER_TTL
+
+_MIN_FINISH_S = 10.0
+"""Time for the last checks, even with a short ``--wait``."""
+_REMOVE_S = 2.0
+"""How long the removal of leases goes on after a stop, or without progress. The final cleanup tries again."""
+
+
+def planned_streams(plan: RunPlan) -> tuple[int, int, int]:
+    """The numbers of watchers and of leases, and the TTL in seconds. Raises UsageError if they are not possible."""
+    workload, name = plan.workload, plan.scenario
+    watchers, leases = workload.watchers, workload.leases
+    if not (watchers or leases):
+        return 0, 0, 0
+    if name in STREAM_PER_USER and plan.rate is None:
+        watchers, leases = watchers and plan.users, leases and plan.users
+    system, title = STREAMS.get(plan.access.system), SYSTEMS[plan.access.system].facts.title
+    if system is None:
+        lacking = " and ".join(word for word, count in (("watchers", watchers), ("leases", leases)) if count)
+        raise UsageError(f"{name} needs {lacking}, and {title}'s API has no such operation; it runs on etcd and Consul")
+    if watchers > system.max_watchers:
+        raise UsageError(f"{name} has {watchers:,} watchers; at most {system.max_watchers:,} are allowed on {title}")
+    ttl_s, (least, most) = workload.lease_ttl_s or system.ttl_s, system.ttl_range_s
+    if leases and (ttl_s % 1 or not least <= ttl_s <= most):
+        raise UsageError(f"{name}: lease_ttl is {ttl_s:g} s; {title} takes whole seconds from {least} to {most:,}")
+    if ttl_s < (needed := math.ceil(leases * RENEWALS_PER_TTL / MAX_RENEWALS_PER_S)):
+        raise UsageError(
+            f"{name}: {leases:,} leases need a lease_ttl of at least {needed} s, not {ttl_s:g} s, "
+            f"to stay within {MAX_RENEWALS_PER_S} renewals/s"
+        )
+    return watchers, leases, int(ttl_s)
+
+
+class StreamMonitor:
+    """Call `start` before the load, `finish` after it, and `close` in any case. They do nothing for most workloads."""
+
+    def __init__(self, plan: RunPlan, monitor: Monitor, client: ConfmanClient, emit: Sink, clock: Clock) -> None:
+        self._plan, self._monitor, self._client, self._emit, self._clock = plan, monitor, client, emit, clock
+        self.watchers, self.leases, self._ttl_s = planned_streams(plan)
+        self._key = f"watched-{secrets.token_hex(4)}"
+        self._child: tuple[ChildProcess, MessagePipe] | None = None
+        self._ready, self._ended = asyncio.Event(), asyncio.Event()
+        self._pending: list[Operation] = []
+        """Operations from before the run's history was opened."""
+        self._members: tuple[str, ...] = ()
+        self._error = ""
+        self._last = StreamSample(0.0, 0.0)
+
+    async def start(self, stop: asyncio.Event) -> bool:
+        """Open the watches and grant the leases. False if it was stopped. Raises ClusterError."""
+        if not (self.watchers or self.leases):
+            return True
+        started = False
+        try:
+            if self.leases:  # those of a program that was killed, before their registration is overwritten
+                await revoke_registered(self._client, LeaderRequests(self._leader, stop), self._plan.namespaces[0])
+            self._spawn()
+            await unless_stopped(self._ready.wait(), stop, 0.0)
+            if self._ended.is_set():
+                raise ClusterError(f"{self._plan.scenario}: {self.name} could not be started: {self._why_ended()}")
+            started = not stop.is_set()
+        except StoppedError:
+            pass
+        finally:
+            if not started:
+                await self._remove(stop)
+        return started
+
+    @property
+    def name(self) -> str:
+        """What it runs, for messages; empty if nothing."""
+        return " and ".join(word for word, count in (("watches", self.watchers), ("leases", self.leases)) if count)
+
+    async def finish(self, stop: asyncio.Event, wait_s: float) -> None:
+        """Wait for the last events and renewals, then remove the leases and the watched key."""
+        if self._child is None:
+            return
+        self._record([])
+        if self._ended.is_set():
+            self._notice(Level.ERROR, f"the process of the {self.name} ended early: {self._why_ended()}")
+        self._child[1].send(Finish())
+        with suppress(StoppedError, TimeoutError):
+            async with asyncio.timeout(max(wait_s, _MIN_FINISH_S) + self.leases / MAX_RENEWALS_PER_S):
+                await unless_stopped(self._ended.wait(), stop)
+        await self._remove(stop)
+
+    def close(self) -> None:
+        """End the process at once."""
+        child, self._child = self._child, None
+        if child is not None:
+            child[1].close()
+            child[0].end(0.0)
+
+    def _spawn(self) -> None:
+        plan, now = self._plan, self._clock()
+        allow(self.watchers, 2)
+        try:
+            process = start(MODULE)
+        except OSError as error:
+            raise ClusterError(f"the process of the {self.name} can't be started: {error.strerror}") from None
+        assert process.stdin is not None
+        assert process.stdout is not None
+        ends = (process.stdout.fileno(), process.stdin.fileno())
+        pipe = MessagePipe(asyncio.get_running_loop(), *ends, StreamReport, self._on_report, self._on_end)
+        self._child, self._members = (process, pipe), self._ready_members()
+        target = (self._members, plan.api_key, plan.access, plan.tls, plan.namespaces[0], self._key)
+        pipe.send(StreamOptions(*target, self.watchers, self.leases, self._ttl_s, self._clock() - time.monotonic()))
+        self._pending = [
+            announcement(Kind.WATCH_OPEN, self.watchers, now, every_event=STREAMS[plan.access.system].every_event),
+            announcement(Kind.LEASE_GRANT, self.leases, now),
+        ]
+
+    async def _remove(self, stop: asyncio.Event) -> None:
+        self.close()
+        client, namespace = self._client, self._plan.namespaces[0]
+        requests = LeaderRequests(self._leader, stop, patience_s=_REMOVE_S, finish_s=_REMOVE_S)
+        try:
+            if self.leases:
+                await revoke_registered(client, requests, namespace)
+            if self.watchers:
+                await requests.do(lambda node: client.delete_entry(node, namespace, self._key))
+        except (ClusterError, StoppedError):
+            if self.leases:
+                self._notice(Level.INFO, "not all leases are revoked yet: they go with the cleanup, or expire")
+
+    def _leader(self) -> str | None:
+        return self._monitor.view.write_endpoint
+
+    def _ready_members(self) -> tuple[str, ...]:
+        view = self._monitor.view
+        return view.ready or self._members or tuple(self._monitor.nodes)
+
+    def _on_report(self, report: StreamReport) -> None:
+        self._record(report.operations)
+        self._error = report.error or self._error
+        if report.ready:
+            self._ready.set()
+        if report.sample is not None:
+            self._show(report.sample)
+        if self._child is not None and (members := self._ready_members()) != self._members:
+            self._members = members
+            self._child[1].send(UseMembers(members))
+
+    def _record(self, operations: list[Operation]) -> None:
+        self._pending += operations
+        if self._monitor.booking:
+            for operation in self._pending:
+                self._monitor.book.ended(operation)
+            self._pending.clear()
+
+    def _show(self, sample: StreamSample) -> None:
+        self._emit(StreamsSampled(sample))
+        if sample.revoked > self._last.revoked:
+            self._notice(Level.ERROR, f"leases revoked despite an acknowledged renewal: {sample.revoked:,} so far")
+        if sample.expired > self._last.expired:
+            self._notice(Level.WARNING, f"leases expired: {sample.expired:,} so far")
+        self._last = sample
+
+    def _on_end(self) -> None:
+        self._ended.set()
+        self._ready.set()
+
+    def _why_ended(self) -> str:
+        return self._error or (self._child[0].how_it_ended() if self._child else "")
+
+    def _notice(self, level: Level, text: str) -> None:
+        self._emit(NoticeGiven(level, text, self._clock()))

@@ -1,0 +1,101 @@
+"""Consul's blocking queries and sessions."""
+
+from __future__ import annotations
+
+import json
+from base64 import b64decode, b64encode
+from urllib.parse import quote
+from uuid import UUID
+
+from confman_tui.systems.interface import Request
+from confman_tui.systems.streams.interface import (
+    Call,
+    Changes,
+    GrantedLease,
+    LeaseState,
+    Response,
+    whole,
+    written_number,
+)
+
+_MODES = {"": "&stale", "stale": "&stale", "default": "", "consistent": "&consistent"}
+"""By ``--consistency``. Only a stale query is served by the member that gets it; others go to the leader."""
+
+
+class ConsulStreams:
+    """Implements `Streams`."""
+
+    every_event = False
+    max_watchers = 64
+    """Each takes one of the 200 connections that an agent allows per client address."""
+    ttl_s = 10
+    ttl_range_s = (10, 86_400)
+
+    def put(self, key: str, number: int) -> Call[int]:
+        """See `Streams`. Only a transaction returns the index of a write."""
+        operation = {"Verb": "set", "Key": key, "Value": b64encode(str(number).encode()).decode()}
+        response = yield Request("PUT", "/v1/txn", json.dumps([{"KV": operation}]).encode())
+        return whole(response.json()["Results"][0]["KV"]["ModifyIndex"])
+
+    def watch(self, key: str, after: int, consistency: str) -> Request:
+        """See `Streams`."""
+        return Request("GET", f"/v1/kv/{quote(key)}?index={after}&wait=50s{_MODES[consistency]}")
+
+    def changes(self, response: Response) -> Changes:
+        """See `Streams`. A server that is catching up may not have the key yet."""
+        if response == (404, b""):
+            return Changes()
+        (entry,) = response.json()
+        return Changes([(whole(entry["ModifyIndex"]), written_number(b64decode(entry["Value"] or "")))])
+
+    def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:
+        """See `Streams`. Without health checks, the session does not end when its agent merely fails."""
+        body = {"Name": _name(run), "TTL": f"{ttl_s}s", "Checks": [], "NodeChecks": []}
+        created = yield Request("PUT", "/v1/session/create", json.dumps(body).encode())
+        session = str(UUID(created.json()["ID"]))
+        node = (yield _info(session)).json()[0]["Node"]
+        index = yield from _registered(node)
+        return GrantedLease(session, ttl_s, (node, index) if index else None)
+
+    def renew(self, lease: GrantedLease) -> Call[int]:
+        """See `Streams`."""
+        response = yield Request("PUT", f"/v1/session/renew/{lease.id}", b"")
+        if response.status == 404 and lease.id.encode() in response.body:
+            return 0
+        if response.json()[0]["ID"] != lease.id:
+            raise ValueError("another session")
+        return lease.ttl_s
+
+    def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
+        """See `Streams`. When autopilot removes a dead server, the sessions of its node go with it."""
+        if (yield _info(lease.id)).json():
+            return LeaseState.ALIVE
+        if lease.owner is None:
+            return LeaseState.GONE_UNEXPLAINED
+        node, index = lease.owner
+        return LeaseState.GONE if (yield from _registered(node)) == index else LeaseState.NODE_REMOVED
+
+    def granted(self, run: int, serials: int) -> Call[list[str]]:
+        """See `Streams`."""
+        sessions = (yield Request("GET", "/v1/session/list?consistent")).json() or ()
+        return [str(UUID(session["ID"])) for session in sessions if session["Name"] == _name(run)]
+
+    def revoke(self, lease_id: str) -> Call[None]:
+        """See `Streams`."""
+        response = yield Request("PUT", f"/v1/session/destroy/{lease_id}", b"")
+        if b"Unknown session" not in response.body:
+            response.json()
+
+
+def _name(run: int) -> str:
+    return f"confman-tui-{run:016x}"
+
+
+def _info(session: str) -> Request:
+    return Request("GET", f"/v1/session/info/{session}?consistent")
+
+
+def _registered(node: str) -> Call[int]:
+    """The index at which a node entered the catalog; 0 if it is not there, or hidden by ACLs."""
+    found = (yield Request("GET", f"/v1/catalog/node/{quote(node, safe='')}?consistent")).json()
+    return whole(found["Node"]["CreateIndex"]) if found else 0

@@ -1,0 +1,93 @@
+"""etcd's watches and leases, in the form of its JSON gateway; the gRPC transport transcodes them."""
+
+from __future__ import annotations
+
+import json
+from base64 import b64decode, b64encode
+
+from confman_tui.systems.interface import Request, line
+from confman_tui.systems.streams.interface import (
+    Call,
+    Changes,
+    GrantedLease,
+    LeaseState,
+    Response,
+    whole,
+    written_number,
+)
+
+_HEADERS = {"Content-Type": "application/json", "Grpc-Metadata-Hasleader": "true"}
+"""A member without a leader then ends its watches, as it does for Kubernetes, instead of staying silent."""
+_NOT_FOUND = b"requested lease not found"
+
+
+class EtcdStreams:
+    """Implements `Streams`. The client chooses lease IDs, so even an indeterminate grant can be revoked."""
+
+    every_event = True
+    max_watchers = 1000
+    ttl_s = 5
+    ttl_range_s = (2, 86_400)
+
+    def put(self, key: str, number: int) -> Call[int]:
+        """See `Streams`."""
+        response = yield _post("kv/put", key=_encoded(key), value=_encoded(str(number)))
+        return whole(response.json()["header"]["revision"])
+
+    def watch(self, key: str, after: int, consistency: str) -> Request:
+        """See `Streams`."""
+        return _post("watch", create_request={"key": _encoded(key), "start_revision": str(after + 1)})
+
+    def changes(self, response: Response) -> Changes:
+        """See `Streams`."""
+        message = response.json()
+        if "error" in message:
+            return Changes(error=line(message["error"]["message"], 100) or "the watch failed")
+        result = message["result"]
+        if result.get("canceled"):
+            reason = line(result.get("cancel_reason"), 100) or "the watch was cancelled"
+            return Changes(compacted=whole(result.get("compact_revision", 0)), error=reason)
+        pairs = [event["kv"] for event in result.get("events", ())]
+        return Changes([(whole(kv["mod_revision"]), written_number(b64decode(kv.get("value", "")))) for kv in pairs])
+
+    def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:
+        """See `Streams`."""
+        response = yield _post("lease/grant", ID=str(run + serial), TTL=str(ttl_s))
+        exists = b"lease already exists" in response.body
+        return GrantedLease(f"{run + serial:016x}", 0 if exists else whole(response.json()["TTL"]))
+
+    def renew(self, lease: GrantedLease) -> Call[int]:
+        """See `Streams`."""
+        number = str(int(lease.id, 16))
+        status, body = yield _post("lease/keepalive", ID=number)
+        result = Response(status, body.partition(b"\n")[0]).json()["result"]
+        if result["ID"] != number:
+            raise ValueError("another lease")
+        return whole(result.get("TTL", 0))
+
+    def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
+        """See `Streams`. Attaching a key goes through Raft, whereas TimeToLive only asks one member."""
+        response = yield _post("kv/put", key=_encoded(key), lease=str(int(lease.id, 16)))
+        if _NOT_FOUND in response.body:
+            return LeaseState.GONE
+        whole(response.json()["header"]["revision"])
+        return LeaseState.ALIVE
+
+    def granted(self, run: int, serials: int) -> Call[list[str]]:
+        """See `Streams`. It needs no request."""
+        yield from ()
+        return [f"{run + serial:016x}" for serial in range(serials)]
+
+    def revoke(self, lease_id: str) -> Call[None]:
+        """See `Streams`."""
+        response = yield _post("lease/revoke", ID=str(int(lease_id, 16)))
+        if _NOT_FOUND not in response.body:
+            response.json()
+
+
+def _encoded(text: str) -> str:
+    return b64encode(text.encode()).decode()
+
+
+def _post(path: str, **body: object) -> Request:
+    return Request("POST", f"/v3/{path}", json.dumps(body).encode(), _HEADERS)

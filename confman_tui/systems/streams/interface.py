@@ -1,0 +1,113 @@
+"""What a system must provide for the watch and lease workloads."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Generator, Sequence
+from enum import IntEnum
+from typing import Any, NamedTuple, Protocol, TypeAlias, TypeVar
+
+from confman_tui.systems.interface import Request
+
+_T = TypeVar("_T")
+
+MALFORMED = (ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError)
+"""What parsing raises for a response that is not the expected one."""
+
+
+class Response(NamedTuple):
+    """An HTTP status and a body."""
+
+    status: int
+    body: bytes
+
+    def json(self) -> Any:
+        """The parsed body of a 200. Raises ValueError for any other response."""
+        if self.status != 200:
+            raise ValueError(f"status {self.status}")
+        return json.loads(self.body)
+
+
+Call: TypeAlias = Generator[Request, Response, _T]
+"""Yields requests, is sent their responses, and returns the result. Raises one of `MALFORMED`."""
+
+
+class Changes(NamedTuple):
+    """One message of a watch."""
+
+    events: Sequence[tuple[int, int]] = ()
+    """(revision, number that the key was set to); the number is 0 if someone else changed the key."""
+    compacted: int = 0
+    """If the watch was cancelled by a compaction: the oldest revision that can still be watched."""
+    error: str = ""
+    """Why the server ended the watch."""
+
+
+class GrantedLease(NamedTuple):
+    """An etcd lease or a Consul session."""
+
+    id: str
+    """As the system's own tools print it."""
+    ttl_s: int
+    """What the grant promised; 0 if an earlier, indeterminate attempt had created it."""
+    owner: tuple[str, int] | None = None
+    """Name and creation index of a session's catalog node; None if the token can't read it."""
+
+
+class LeaseState(IntEnum):
+    """What a quorum says about a lease. Saved histories store the numbers."""
+
+    ALIVE = 1
+    GONE = 2
+    NODE_REMOVED = 3
+    """Gone with its catalog node, as Consul documents."""
+    GONE_UNEXPLAINED = 4
+    """Gone, and it is unknown whether its node was removed."""
+
+
+class Streams(Protocol):
+    """The requests for watches and leases. Keys are given with their namespace."""
+
+    every_event: bool
+    """Whether a watch is a stream of all changes. Otherwise each request returns only the newest value."""
+    max_watchers: int
+    ttl_s: int
+    """The default TTL of a lease."""
+    ttl_range_s: tuple[int, int]
+
+    def put(self, key: str, number: int) -> Call[int]:
+        """Set a key, and return the revision of that write."""
+
+    def watch(self, key: str, after: int, consistency: str) -> Request:
+        """Watch a key for changes after a revision."""
+
+    def changes(self, response: Response) -> Changes:
+        """Parse one message of a watch. Raises one of `MALFORMED`."""
+
+    def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:
+        """Create a lease. ``run`` is a random number of 62 bits by which `granted` finds it again."""
+
+    def renew(self, lease: GrantedLease) -> Call[int]:
+        """Renew a lease, and return its TTL in seconds; 0 if the server does not know it."""
+
+    def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
+        """Ask a quorum whether a lease exists. It may write ``key`` to find out."""
+
+    def granted(self, run: int, serials: int) -> Call[list[str]]:
+        """The IDs of all leases that a run may have created with serial numbers below ``serials``."""
+
+    def revoke(self, lease_id: str) -> Call[None]:
+        """Remove a lease if it exists."""
+
+
+def whole(value: Any) -> int:
+    """A revision or TTL from a response. Raises ValueError unless it fits a signed 64-bit number."""
+    number = int(value)
+    if not 0 <= number < 1 << 63:
+        raise ValueError("out of range")
+    return number
+
+
+def written_number(value: bytes) -> int:
+    """The number that `Streams.put` wrote; 0 for any other value."""
+    return int(value) if value.isdigit() and len(value) < 16 else 0

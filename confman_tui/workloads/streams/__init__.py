@@ -1,0 +1,1 @@
+"""Watchers and lease holders, which run on asyncio beside the load."""

@@ -1,0 +1,99 @@
+"""Sends the calls of `confman_tui.systems.streams` to the members that are up."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Generic, TypeVar
+
+from confman_tui.clients import bounds
+from confman_tui.clients.answers import error_of
+from confman_tui.clients.api import KeyReadOnlyError, KeyRefusedError, RejectedError
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import ClusterError
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.systems.streams import STREAMS
+from confman_tui.systems.streams.interface import MALFORMED, Call, Response
+
+_T = TypeVar("_T")
+
+CONNECTIONS = 16
+"""Max requests in flight, besides the watches."""
+RETRY_S = 0.1
+
+
+async def rest(seconds: float, unless: asyncio.Event) -> None:
+    """Sleep, but only until the event is set."""
+    with suppress(TimeoutError):
+        async with asyncio.timeout(seconds):
+            await unless.wait()
+
+
+async def perform(client: ConfmanClient, node: str, call: Call[_T], limit: int = bounds.MB) -> _T:
+    """Send a call's requests to one node. Raises ClusterError."""
+    try:
+        request = next(call)
+        while True:
+            answer = await client.invoke(node, request, limit)
+            try:
+                request = call.send(Response(answer.status, answer.body))
+            except MALFORMED:
+                raise error_of(answer, node, client.system) from None
+    except StopIteration as done:
+        result: _T = done.value
+        return result
+
+
+@dataclass(frozen=True, slots=True)
+class Attempt(Generic[_T]):
+    """One try of a call."""
+
+    node: str
+    start: float
+    end: float
+    result: _T | None
+    """None if it failed, which the checks treat as indeterminate."""
+
+    def operation(self, kind: Kind, client: int, *, key: str = "", value: int = 0, revision: int = 0) -> Operation:
+        """Its record for the history."""
+        outcome = WriteOutcome.UNKNOWN if self.result is None else WriteOutcome.ACKNOWLEDGED
+        return Operation(kind, "", key, value, self.start, self.end, self.node, outcome, None, client, revision)
+
+
+class Caller:
+    """What watchers and lease holders share: a client, the members that are up, and the history."""
+
+    def __init__(
+        self, client: ConfmanClient, members: Sequence[str], record: Callable[[Operation], None], clock: Clock
+    ) -> None:
+        self.client, self.record, self.clock = client, record, clock
+        self.system = STREAMS[client.system.facts.name]
+        self.members = members
+        """Those that are ready, by the latest polls; never empty."""
+        self.error = ""
+        """The latest failure."""
+        self.refused = False
+        """Whether a request was refused in a way that a retry can't fix."""
+        self._turns = asyncio.Semaphore(CONNECTIONS)
+
+    def member(self, turn: int) -> str:
+        """The members in rotation."""
+        return self.members[turn % len(self.members)]
+
+    async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> Attempt[_T]:
+        """Try a call once. The wait for a free connection is not part of its time."""
+        async with self._turns:
+            node, start, result = self.member(turn), self.clock(), None
+            try:
+                async with asyncio.timeout(timeout_s):
+                    result = await perform(self.client, node, call)
+            except TimeoutError:
+                self.error = f"{node} did not respond within {timeout_s:g} s"
+            except ClusterError as error:
+                self.error = str(error)
+                self.refused |= isinstance(error, KeyRefusedError | KeyReadOnlyError | RejectedError)
+            return Attempt(node, start, self.clock(), result)

@@ -1,0 +1,113 @@
+"""Keeps leases alive through faults, and replaces those that are lost."""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+from itertools import count
+
+from confman_tui.core.errors import ClusterError
+from confman_tui.history.operation import Kind
+from confman_tui.history.streams import FINAL
+from confman_tui.systems.streams.interface import GrantedLease, LeaseState
+from confman_tui.workloads.streams import lease_registry
+from confman_tui.workloads.streams.calls import RETRY_S, Caller, rest
+
+MAX_RENEWALS_PER_S = 600
+"""What one process sustains with room to catch up after an election."""
+RENEWALS_PER_TTL = 3
+"""The least, as in etcd's own client."""
+_USUAL_RENEWALS_PER_S = 100
+_RENEW_TIMEOUT_S = 1.0
+"""A follower holds a renewal for a silent leader for 7 s, so the holder must give up and try again."""
+_WRITE_TIMEOUT_S = 3.0
+
+
+class LeaseHolders:
+    """Each holder has one lease and one request at a time."""
+
+    def __init__(self, caller: Caller, namespace: str, leases: int, ttl_s: int) -> None:
+        self._caller, self._namespace, self._count, self._ttl_s = caller, namespace, leases, ttl_s
+        # Frequent renewals show a revocation while the last acknowledged one still covers it.
+        self._every_s = min(max(ttl_s / 10, leases / _USUAL_RENEWALS_PER_S), ttl_s / RENEWALS_PER_TTL)
+        self._run = secrets.randbits(61) | 1 << 61
+        self._serials = count()
+        self._registered = 0
+        self._registering = asyncio.Lock()
+        self._holders: list[asyncio.Task[None]] = []
+        self._finishing = asyncio.Event()
+
+    async def start(self, tasks: asyncio.TaskGroup) -> None:
+        """Return when all leases are granted."""
+        holders = iter(range(self._count))
+
+        async def grant_some() -> None:
+            for holder in holders:
+                self._holders.append(tasks.create_task(self._hold(holder, await self._grant(holder))))
+
+        # Only a few at a time, so that renewals of the first leases don't queue behind all other grants.
+        await asyncio.gather(*(grant_some() for _ in range(8)))
+
+    async def finish(self) -> None:
+        """Return when the fate of every lease is known."""
+        self._finishing.set()
+        await asyncio.gather(*self._holders)
+
+    async def _hold(self, holder: int, lease: GrantedLease) -> None:
+        await rest(self._every_s * holder / self._count, self._finishing)
+        for turn in count(holder):
+            mark = FINAL if self._finishing.is_set() else 0
+            caller = self._caller
+            renewal = await caller.attempt(turn, caller.system.renew(lease), _RENEW_TIMEOUT_S)
+            ttl_s = renewal.result
+            caller.record(renewal.operation(Kind.LEASE_RENEW, holder, key=lease.id, value=mark, revision=ttl_s or 0))
+            if ttl_s:
+                if mark:
+                    return
+                await rest(renewal.start + self._every_s - caller.clock(), self._finishing)
+            elif ttl_s == 0 and await self._is_gone(holder, lease, turn, mark):
+                if mark:
+                    return
+                await rest(self._every_s, self._finishing)
+                lease = await self._grant(holder)
+            else:
+                await self._back_off()
+
+    async def _back_off(self) -> None:
+        await asyncio.sleep(max(RETRY_S, self._count / MAX_RENEWALS_PER_S))
+
+    async def _is_gone(self, holder: int, lease: GrantedLease, turn: int, mark: int) -> bool:
+        """Have a quorum confirm it: a new leader may deny a lease that it has not loaded yet."""
+        caller = self._caller
+        call = caller.system.check(lease, f"{self._namespace}/lease-{lease.id}")
+        check = await caller.attempt(turn, call, _WRITE_TIMEOUT_S)
+        caller.record(
+            check.operation(Kind.LEASE_CHECK, holder, key=lease.id, value=mark, revision=int(check.result or 0))
+        )
+        return check.result not in (None, LeaseState.ALIVE)
+
+    async def _grant(self, holder: int) -> GrantedLease:
+        caller, serial, turns = self._caller, await self._next_serial(), count(holder)
+        while True:
+            call = caller.system.grant(self._run, serial, self._ttl_s)
+            grant = await caller.attempt(next(turns), call, _WRITE_TIMEOUT_S)
+            if (lease := grant.result) is not None:
+                caller.record(grant.operation(Kind.LEASE_GRANT, holder, key=lease.id, revision=lease.ttl_s))
+                return lease
+            await self._back_off()
+
+    async def _next_serial(self) -> int:
+        caller, serial, turns = self._caller, next(self._serials), count()
+        async with self._registering:
+            while serial >= self._registered:
+                serials = self._registered + self._count
+                if serials > lease_registry.MAX_SERIALS:
+                    raise ClusterError(f"{serial:,} leases were lost")
+                try:
+                    node = caller.member(next(turns))
+                    await lease_registry.register(caller.client, node, self._namespace, self._run, serials)
+                    self._registered = serials
+                except ClusterError as error:
+                    caller.error = str(error)
+                    await asyncio.sleep(RETRY_S)
+        return serial

@@ -1,0 +1,174 @@
+"""Writes rising numbers to one key, and watches that key on every member."""
+
+from __future__ import annotations
+
+import asyncio
+from array import array
+from collections.abc import AsyncGenerator
+from contextlib import aclosing
+from dataclasses import dataclass
+from itertools import count
+
+from confman_tui.clients import bounds
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.core.errors import ClusterError
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.streams import FINAL
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.systems.streams.interface import MALFORMED, Changes, Response
+from confman_tui.workloads.streams.calls import RETRY_S, Caller, rest
+
+_WRITERS = 4
+_PUT_TIMEOUT_S = 1.0
+"""Short, so that writes stuck at a failed leader don't lengthen the silence that is measured."""
+_PATIENT_S = 5.0
+"""The timeout of the first and the last write."""
+_SILENT_S = 3.0
+"""How long a watcher may take to deliver the last write before it is moved to another member."""
+_HOME_S = 1.0
+"""How long a watcher stays with another member before it tries its own again."""
+_OPENS_PER_S = 200
+
+
+def writes_per_s(watchers: int) -> float:
+    """The rate of the watched writes. It falls with many watchers, so that events don't drown the workload."""
+    return min(20.0, max(1.0, 200 / watchers))
+
+
+@dataclass(slots=True)
+class _Watcher:
+    number: int
+    home: str
+    after: int
+    """The highest revision that it has seen."""
+    node: str = ""
+    deadline: asyncio.Timeout | None = None
+    """Of its open watch; set only to move it."""
+
+
+class Watchers:
+    """A watcher behaves like a real client: it stays with a silent member, and resumes elsewhere after an error."""
+
+    def __init__(self, caller: Caller, client: ConfmanClient, key: str, watchers: int, consistency: str) -> None:
+        """``client`` holds the watches, so it needs a connection for each and a timeout of a minute."""
+        self._caller, self._client, self._key = caller, client, key
+        self._count, self._consistency = watchers, consistency
+        self._sent = array("d", [0.0])
+        """When each number was sent."""
+        self._first = 0
+        """The revision of the write that shows that a watch is open."""
+        self._watchers: list[_Watcher] = []
+        self._writers: list[asyncio.Task[None]] = []
+        self._finishing = asyncio.Event()
+
+    async def start(self, tasks: asyncio.TaskGroup) -> None:
+        """Return when every watch is open."""
+        self._first = await self._put_until_acknowledged(0)
+        for number in range(self._count):
+            self._watchers.append(_Watcher(number, self._caller.member(number), self._first - 1))
+            tasks.create_task(self._watch(self._watchers[-1]))
+            await asyncio.sleep(1 / _OPENS_PER_S)
+        while await self._behind(self._first):
+            pass
+        self._writers = [tasks.create_task(self._write(number)) for number in range(_WRITERS)]
+
+    async def finish(self) -> None:
+        """Write a last time, and return when every watcher has seen that: no earlier event can still be on its way."""
+        self._finishing.set()
+        await asyncio.gather(*self._writers)
+        last = await self._put_until_acknowledged(FINAL)
+        while behind := await self._behind(last):
+            for watcher in behind:
+                if watcher.deadline is not None and not watcher.deadline.expired():
+                    self._record(watcher, WriteOutcome.UNKNOWN, watcher.after)
+                    watcher.deadline.reschedule(0)
+
+    async def _behind(self, revision: int) -> list[_Watcher]:
+        """The watchers that don't reach a revision within `_SILENT_S`."""
+        behind = self._watchers
+        for _ in range(round(_SILENT_S / RETRY_S)):
+            await asyncio.sleep(RETRY_S)
+            if not (behind := [watcher for watcher in behind if watcher.after < revision]):
+                break
+        return behind
+
+    async def _write(self, writer: int) -> None:
+        clock, step = self._caller.clock, 1 / writes_per_s(self._count)
+        due, period = clock() + writer * step, _WRITERS * step
+        for turn in count(writer):
+            await rest(due - clock(), self._finishing)
+            if self._finishing.is_set():
+                return
+            await self._put(turn, 0, _PUT_TIMEOUT_S)
+            due += period * (1 + max(0.0, clock() - due) // period)
+
+    async def _put(self, turn: int, mark: int, timeout_s: float) -> int:
+        caller, number = self._caller, len(self._sent)
+        self._sent.append(caller.clock())
+        put = await caller.attempt(turn, caller.system.put(self._key, number), timeout_s)
+        caller.record(put.operation(Kind.WATCH_PUT, mark, value=number, revision=put.result or 0))
+        return put.result or 0
+
+    async def _put_until_acknowledged(self, mark: int) -> int:
+        turns = count()
+        while True:
+            if revision := await self._put(next(turns), mark, _PATIENT_S):
+                return revision
+            await asyncio.sleep(RETRY_S)
+
+    async def _watch(self, watcher: _Watcher) -> None:
+        watcher.node = watcher.home
+        for turn in count(watcher.number):
+            self._record(watcher, WriteOutcome.ACKNOWLEDGED, watcher.after)
+            try:
+                async with asyncio.timeout(None) as watcher.deadline:
+                    await self._follow(watcher)
+            except (ClusterError, TimeoutError, *MALFORMED) as error:
+                watcher.deadline = None
+                self._caller.error = str(error) if isinstance(error, ClusterError) else f"no events from {watcher.node}"
+                await asyncio.sleep(max(RETRY_S, watcher.number / _OPENS_PER_S))
+                others = [node for node in self._caller.members if node != watcher.node] or [watcher.node]
+                watcher.node = others[turn % len(others)]
+            else:
+                watcher.node = watcher.home
+
+    async def _follow(self, watcher: _Watcher) -> None:
+        """Record events until the watcher can return to its own member. Raises ClusterError when the watch ends."""
+        caller, opened = self._caller, self._caller.clock()
+        async with aclosing(self._messages(watcher)) as messages:
+            async for changes in messages:
+                now = caller.clock()
+                for revision, number in changes.events:
+                    timed = revision > self._first and 0 < number < len(self._sent)
+                    times = (self._sent[number] if timed else now, now)
+                    event = (number, *times, watcher.node, WriteOutcome.ACKNOWLEDGED, None, watcher.number, revision)
+                    caller.record(Operation(Kind.WATCH_EVENT, "", "", *event))
+                    watcher.after = max(watcher.after, revision)
+                if changes.compacted > watcher.after + 1:
+                    self._record(watcher, WriteOutcome.CONFLICT, changes.compacted - 1)
+                    watcher.after = changes.compacted - 1
+                if changes.error:
+                    raise ClusterError(f"{watcher.node}: {changes.error}")
+                away = watcher.node != watcher.home and now - opened > _HOME_S
+                if away and watcher.home in caller.members and not self._finishing.is_set():
+                    return
+        raise ClusterError(f"{watcher.node} closed the watch")
+
+    async def _messages(self, watcher: _Watcher) -> AsyncGenerator[Changes]:
+        system = self._caller.system
+        while not system.every_event:
+            request = system.watch(self._key, watcher.after, self._consistency)
+            answer = await self._client.invoke(watcher.node, request, bounds.MB)
+            changes = system.changes(Response(answer.status, answer.body))
+            if any(revision > watcher.after for revision, _ in changes.events):
+                yield changes
+            else:  # a blocking query may return without news
+                await asyncio.sleep(RETRY_S)
+        async with aclosing(self._client.follow(watcher.node, system.watch(self._key, watcher.after, ""))) as lines:
+            async for line in lines:
+                yield system.changes(Response(200, line))
+
+    def _record(self, watcher: _Watcher, outcome: WriteOutcome, revision: int) -> None:
+        now = self._caller.clock()
+        fields = (watcher.after, now, now, watcher.node, outcome, None, watcher.number, revision)
+        self._caller.record(Operation(Kind.WATCH_OPEN, "", "", *fields))
