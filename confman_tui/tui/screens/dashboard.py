@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import compress
 from typing import ClassVar
 
 from textual.app import ComposeResult
@@ -32,6 +33,7 @@ from confman_tui.tui.widgets.live_histogram import LiveHistogram
 from confman_tui.tui.widgets.log_pane import EventLogPane, LastEvent
 from confman_tui.tui.widgets.running_row import RunningRow, row_shown
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
+from confman_tui.tui.widgets.stream_graphs import LeaseGraph, WatchGraph
 from confman_tui.tui.widgets.threshold_row import ThresholdRow
 from confman_tui.tui.widgets.timeline import ClusterTimeline
 
@@ -88,6 +90,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.heartbeats = HeartbeatGraph(
             renderer, empty_text="no heartbeat round or WAL fsync reported", id="heartbeats"
         )
+        self._stream_graphs = (WatchGraph(renderer, id="watches"), LeaseGraph(renderer, id="leases"))
+        self._streaming = (False, False)
         self.table = ScenarioTable(id="table")
         self.log_pane = EventLogPane(id="log")
         self.running_row = RunningRow(start_keys, id="running")
@@ -96,7 +100,9 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.keys = KeyBar(id="keys")
         self.histogram = LiveHistogram(renderer, empty_text="no request yet", id="histogram")
         self.elections = ElectionsPane(id="elections")
-        self._graphs = Container(self.throughput, self.latency, self.heartbeats, self.histogram, id="graphs")
+        self._graphs = Container(
+            self.throughput, self.latency, self.heartbeats, *self._stream_graphs, self.histogram, id="graphs"
+        )
         self._bottom = Container(self.table, self.log_pane, id="bottom")
         self.plan: Plan | None = None
         self._shown_nodes: tuple[str, ...] = ()
@@ -115,7 +121,12 @@ class Dashboard(ScreenUnderDialogs[None]):
         """Whether the line about the last run is shown."""
         self._shape: object = None
         """What the present plan was made for, beside the screen's size."""
-        self._time_graphs: tuple[TimeGraph, ...] = (self.throughput, self.latency, self.heartbeats)
+        self._time_graphs: tuple[TimeGraph, ...] = (
+            self.throughput,
+            self.latency,
+            self.heartbeats,
+            *self._stream_graphs,
+        )
 
     def compose(self) -> ComposeResult:
         yield self.header
@@ -159,9 +170,10 @@ class Dashboard(ScreenUnderDialogs[None]):
         extra = (self.heartbeats,) if self._metrics else ()
         if self._watches:
             return tuple((graph,) for graph in (self.latency, *extra))
+        streams = compress(self._stream_graphs, self._streaming)
         if both:
-            return tuple((self.throughput, graph) for graph in (self.latency, *extra))
-        return tuple((graph,) for graph in (self.throughput, self.latency, *extra))
+            return tuple((self.throughput, graph) for graph in (*streams, self.latency, *extra))
+        return tuple((graph,) for graph in (*streams, self.throughput, self.latency, *extra))
 
     def selected(self, state: UiState) -> Row | None:
         """The row whose details `enter` opens: the one under the table's cursor or, on a small screen, the one
@@ -269,6 +281,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         drills, run_is_over = frame.state.drill_row.started is not None, frame.state.last is not None
         wanted, reads, metrics = bool(frame.state.thresholds), live.history.reads.any, live.history.metrics.any
         shape = (nodes, away, drills, run_is_over, wanted, reads, metrics)
+        if frame.history.streaming != self._streaming:  # show their graph without a key press
+            self._streaming, self._chosen, self._shape = frame.history.streaming, 0, None
         if shape != self._shape:
             self._shape = shape
             self._shown_nodes, self._away, self._drills, self._run_is_over, self._thresholds, self._reads = shape[:6]
