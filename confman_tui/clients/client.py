@@ -34,7 +34,7 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, namespaces_of, owner_namespace
+from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, namespaces_of, owner_namespace, workload_namespaces
 from confman_tui.settings.values import MAX_PAYLOAD
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
 from confman_tui.systems.interface import (
@@ -143,7 +143,11 @@ class ConfmanClient:
 
     async def list_namespaces(self, node: str) -> list[Namespace]:
         """All namespaces of the cluster; those of this program that have entries, where the system has none."""
-        ours = (*(name for tier in TIERS.values() for name in namespaces_of(tier)), *_CLAIMS, *SHARED_NAMESPACES)
+        ours = (
+            *(name for tier in TIERS.values() for name in (*namespaces_of(tier), *workload_namespaces(tier.name))),
+            *_CLAIMS,
+            *SHARED_NAMESPACES,
+        )
         return await self._kept(node, self.system.namespaces(ours))
 
     async def put_namespace(

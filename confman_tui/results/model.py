@@ -300,6 +300,8 @@ class ScenarioResult:
     """In order; of repeated runs those of all."""
     findings: tuple[Finding, ...] = ()
     """What the checks found. Front ends use `confman_tui.results.findings.findings_of`, which completes them."""
+    workload: str = ""
+    """`Workload.description` of its workload file or preset."""
 
     @property
     def of_scenario(self) -> str:

@@ -23,7 +23,7 @@ from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
-from confman_tui.results.thresholds.asked import chosen_of, every_run
+from confman_tui.results.thresholds.asked import chosen_of, every_run, workload_of
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.patience import Patience
@@ -37,6 +37,7 @@ from confman_tui.session.target.finding import find_cluster
 from confman_tui.session.workers import SETTLE_S, WorkerWait, worker_plan
 from confman_tui.settings import Settings, volume
 from confman_tui.settings.volume import UnconfirmedVolumeError, Volume
+from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS
 
 STOP_WITHIN_S = 3.5
@@ -136,9 +137,10 @@ class Session:
         return self.connection
 
     @property
-    def chosen_scenarios(self) -> tuple[str, ...]:
-        """The scenarios that may run; on the screen the user can start any."""
-        return every_run() if self.interactive else chosen_of(self.settings)
+    def chosen_workloads(self) -> tuple[Workload, ...]:
+        """Those of the scenarios that may run; on the screen the user can start any."""
+        names = every_run(self.settings) if self.interactive else chosen_of(self.settings)
+        return tuple(workload_of(self.settings, name) for name in names)
 
     @property
     def interrupted(self) -> bool:

@@ -13,6 +13,7 @@ from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.origins import Draft, Origin, Rank
 from confman_tui.settings.setting import BENCH, DEMO, DRILL, EXPORT, MONITORING, REPORT, RUNS, STATUS, SWEEP, WORKER
+from confman_tui.settings.workload_file import load_workload
 from confman_tui.systems import CONFMAN, ETCD
 
 _DEMO_FLAGS = ("etcd", "demo-nodes", "demo-ports", "demo-election-timeout", "demo-data", "demo-fsync")
@@ -21,6 +22,7 @@ _WRITING_FLAGS = (
     "demo",
     "tier",
     "fresh",
+    "workload",
     "payload",
     "payload-kind",
     "check-reads",
@@ -31,7 +33,7 @@ _WRITING_FLAGS = (
 )
 _FLAGS_OF_A_RUN = (
     *("demo", "scenario", "fresh", "users", "rate", "reads", "duration", "payload", "nodes", "host"),
-    *("step", "warmup", "repeat", "entries", "threshold", "faults", "seed"),
+    *("step", "warmup", "repeat", "entries", "threshold", "faults", "seed", "workload"),
 )
 
 
@@ -41,6 +43,7 @@ def make_consistent(draft: Draft) -> None:
     Raises:
         UsageError: two settings contradict each other, or one needs another that is missing.
     """
+    _settle_workload(draft)
     _settle_scenarios(draft)
     _settle_read_only(draft)
     _settle_cluster(draft)
@@ -74,13 +77,25 @@ def _settle_read_only(draft: Draft) -> None:
     if not values["namespaces"]:
         raise UsageError("--read-only needs --namespace NAME, whose keys are read")
     _refuse(draft, _WRITING_FLAGS, "--read-only writes nothing, so leave {flag} out")
-    reading = tuple(name for name in scenarios.names() if scenarios.by_name(name).write_share == 0)
+    reading = tuple(name for name in scenarios.names() if scenarios.by_name(name).workload.read_only)
     writing = [name for name in values["scenario_names"] if name not in reading]
     if draft.typed("scenario") and writing:
         raise UsageError(f"--read-only: {writing[0]} writes; choose from {', '.join(reading)}")
     values["scenario_names"] = tuple(name for name in values["scenario_names"] if name in reading) or reading
     values["probe_s"] = 0.0
     values["check_reads"] = "off"
+
+
+def _settle_workload(draft: Draft) -> None:
+    """Load ``--workload``. It runs after the scenarios that the same source names; otherwise the higher rank wins."""
+    source, draft.values["workload_scenario"] = draft.values["workload"], None
+    if source is None or draft.command not in BY_NAME["workload"].commands:
+        return
+    custom = load_workload(source)
+    draft.values["workload_scenario"] = custom.without_value_sizes() if draft.rank("payload") else custom
+    if draft.rank("workload") >= draft.rank("scenario"):
+        named = draft.values["scenario_names"] if draft.rank("workload") is draft.rank("scenario") else ()
+        draft.values["scenario_names"] = (*named, custom.name)
 
 
 def _settle_scenarios(draft: Draft) -> None:
@@ -91,7 +106,8 @@ def _settle_scenarios(draft: Draft) -> None:
                 draft.use_default(name, draft.rank(name), "it is for new runs")
         draft.values["scenario_names"] = tuple(name.lower() for name in draft.values["scenario_names"] or ())
         return
-    known = values.choice((*scenarios.names(), *scenarios.GROUPS))
+    workloads = dict.fromkeys(one.name for one in (*scenarios.PRESETS, draft.values["workload_scenario"]) if one)
+    known = values.choice((*scenarios.names(), *scenarios.GROUPS, *workloads))
     try:
         names = list(dict.fromkeys(map(known, draft.values["scenario_names"])))
     except ValueError as error:

@@ -6,7 +6,7 @@ The first five are those of the original Confman suite; ``write-stress-10u`` is 
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from confman_tui.settings.workload import Distribution, OperationKind, Workload
@@ -40,6 +40,8 @@ REQUEST_TIMEOUT_S = 2.0
 """Default of ``--request-timeout``, in seconds."""
 DRILL_NAME = "drill"
 """The name of a drill's load, in events and file names."""
+DRILL_LOAD = "write-10u"
+"""The scenario whose users write throughout a drill without ``--workload``."""
 SWEPT = ("read-1u", "write-1u")
 """The scenarios that a sweep measures at each number of entries. Reads come first, since they add no entries."""
 
@@ -69,6 +71,10 @@ class Scenario:
     def wait_s(self) -> tuple[float, float]:
         """Minimum and maximum think time, in seconds."""
         return self.workload.think_s
+
+    def without_value_sizes(self) -> Scenario:
+        """The same with values as large as ``--payload`` says."""
+        return replace(self, workload=replace(self.workload, value_sizes=()))
 
 
 _PACED_PUTS = ({OperationKind.PUT: 1.0}, (0.05, 0.1))

@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from confman_tui.core.errors import UsageError
-from confman_tui.settings import scenarios
 from confman_tui.settings.options import Settings
 from confman_tui.settings.setting import SWEEP
 from confman_tui.settings.tiers import TIERS
@@ -50,7 +49,7 @@ def largest(settings: Settings) -> Volume:
     usual = tier.value_bytes or settings.payload_bytes
     if settings.command == SWEEP:
         return Volume(max(tier.keys, settings.entries[-1]), usual)
-    reads = any(scenarios.by_name(name).write_share < 1 for name in settings.scenario_names)
+    reads = any(settings.scenario(name).write_share < 1 for name in settings.scenario_names)
     return Volume(tier.keys, max(usual, *settings.payload_steps) if settings.payload_steps and reads else usual)
 
 

@@ -149,9 +149,9 @@ def _think_time(value: object) -> tuple[float, float]:
 
 
 def _name(text: str) -> str:
-    name = values.tidy(text).lower()
-    if not re.fullmatch(r"[a-z][a-z0-9_-]*", name) or len(name) > _MAX_NAME:
-        raise ValueError(f"{values.shown(text)} must be up to {_MAX_NAME} letters, digits, - and _, a letter first")
+    name = values.tidy(text).lower().replace("_", "-")
+    if not re.fullmatch(r"[a-z][a-z0-9-]*", name) or len(name) > _MAX_NAME:
+        raise ValueError(f"{values.shown(text)} must be up to {_MAX_NAME} letters, digits and hyphens, a letter first")
     if _is_reserved(name):
         raise ValueError(f"{name} is the name of a built-in scenario or command; choose another")
     return name
@@ -159,7 +159,7 @@ def _name(text: str) -> str:
 
 def _name_from(stem: str) -> str:
     """A valid name for a file that states none."""
-    name = re.sub(r"[^a-z0-9_]+", "-", stem.lower()).strip("-")
+    name = re.sub(r"[^a-z0-9]+", "-", stem.lower()).strip("-")
     if not name[:1].isalpha() or _is_reserved(name):
         name = f"workload-{name}"
     return name[:_MAX_NAME].strip("-")

@@ -25,14 +25,14 @@ class KeySpace:
 
     namespaces: WorkloadNamespaces
     token: str
-    """Hex digits in every name. They differ between runs, so that a delayed write can't change a later run's keys."""
+    """Six hex digits in every name. They differ between runs, so a delayed write can't change a later run's keys."""
     count: int
     listed: int = 0
     """How many of them, the last ones, are in the namespace that ``list`` reads."""
 
     def name(self, number: int) -> str:
         """The name of a key, without its namespace."""
-        return f"item-{self.token}-{number}"
+        return f"item-{self.token}{number:06x}"
 
     def key(self, number: int) -> tuple[str, str]:
         """The namespace and the name of a key."""
@@ -41,8 +41,10 @@ class KeySpace:
 
     def contains(self, namespace: str, name: str) -> bool:
         """Whether a key belongs to this run."""
-        found = re.fullmatch(r"item-([0-9a-f]+)-([0-9]{1,9})", name)
-        return bool(namespace in self.namespaces and found and found[1] == self.token and int(found[2]) < self.count)
+        found = re.fullmatch(r"item-([0-9a-f]{6})([0-9a-f]{6})", name)
+        return bool(
+            namespace in self.namespaces and found and found[1] == self.token and int(found[2], 16) < self.count
+        )
 
 
 def weighted(choices: Sequence[_T], weights: Iterable[float]) -> Callable[[], _T]:

@@ -3,27 +3,25 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import UsageError
-from confman_tui.settings import Settings
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.values import size_words
 from confman_tui.settings.workload import MAX_LISTED_VALUE, MAX_SEEDED_BYTES, MIN_UNIQUE_VALUE, OperationKind, Workload
 from confman_tui.systems import supports
 from confman_tui.systems.interface import System
 
 
-def check_workload(scenario: Scenario, system: System, settings: Settings) -> None:
-    """Raise UsageError, naming the operation or the field. Sends nothing."""
-    workload = scenario.workload
+def check_workload(
+    name: str, workload: Workload, system: System, payload_bytes: int, payload_kind: PayloadKind
+) -> None:
+    """Raise UsageError, naming the scenario and the operation or field. Sends nothing."""
     for kind in workload.mix:
         if not supports(system, kind):
             offered = ", ".join(other for other in OperationKind if supports(system, other))
             raise UsageError(
-                f"{scenario.name} needs {kind}, but {system.facts.title}'s API has no such operation; it has {offered}"
+                f"{name} needs {kind}, but {system.facts.title}'s API has no such operation; it has {offered}"
             )
-    for payload_bytes in settings.payload_steps or (settings.payload_bytes,):
-        if problem := _value_problem(workload, system, payload_bytes, PayloadKind(settings.payload_kind)):
-            raise UsageError(f"{scenario.name}: {problem}")
+    if problem := _value_problem(workload, system, payload_bytes, payload_kind):
+        raise UsageError(f"{name}: {problem}")
 
 
 def _value_problem(workload: Workload, system: System, payload_bytes: int, payload_kind: PayloadKind) -> str:

@@ -17,6 +17,7 @@ from confman_tui.checks.durability.node_reader import NodeReader, Reader
 from confman_tui.checks.durability.rules import KeyState, broken_key
 from confman_tui.checks.durability.slices import CHUNK, Slice, slices_of
 from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Breach, BrokenKey
 
@@ -68,6 +69,8 @@ class LateWrites:
             for number, write in enumerate(log.writes(namespace, WriteOutcome.REFUSED, WriteOutcome.NOT_SENT)):
                 if number % CHUNK == 0:
                     await asyncio.sleep(0)
+                if write.kind is Kind.DELETE:  # it has no value that could appear
+                    continue
                 # the field of the node holds the run, so that a phantom can be attributed to it
                 self._log.extend([replace(write, node=run)])
                 self.unread += 1

@@ -42,6 +42,7 @@ def _version(package: str) -> _Property:
 
 _MUST_AGREE: dict[str, _Property] = {
     "scenario": lambda run: run.of_scenario or run.scenario or None,
+    "workload": lambda run: run.workload or "built-in",
     "tier": lambda run: run.tier or None,
     "users": lambda run: None if run.users is None else f"{run.users:,}",
     "rate": _rate,
@@ -110,7 +111,7 @@ def _unlike(respects: dict[str, _Property], old: Sequence[Manifest], new: Sequen
 
 
 def _listed(values: Sequence[str]) -> str:
-    return " and ".join(one_line(value, 60) for value in values)
+    return " and ".join(one_line(value, 200) for value in values)
 
 
 def _memory(runs: Sequence[Manifest]) -> float | None:

@@ -75,6 +75,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "writes_ok": outcome.writes_ok,
         "read_rps": _per_second(outcome.reads_ok, result),
         "write_rps": _per_second(outcome.writes_ok, result),
+        "workload": result.workload,
         "operations": _operations(result),
         "p90_us": outcome.p90_us,
         "p9999_us": outcome.p9999_us,

@@ -116,6 +116,8 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     duration_s: float | None = None
     """Measured length in seconds; until the end the planned one, None if there is none."""
     payload_bytes: int | None = None
+    workload: str = ""
+    """`Workload.description` of a workload file or preset."""
     payload_kind: str | None = None
     reads: str | None = None
     """How reads were spread over the nodes (``--reads``); None: it only writes."""

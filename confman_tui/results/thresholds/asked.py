@@ -8,7 +8,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse
 from confman_tui.results.thresholds.metrics import Family, Of, kinds_of
 from confman_tui.settings import Rank, Resolved, Settings
-from confman_tui.settings.scenarios import DRILL_NAME, SWEPT, by_name, names, ran_as
+from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, SWEPT, names, ran_as
 from confman_tui.settings.setting import BENCH, DRILL, SWEEP, WATCH
 from confman_tui.settings.workload import Workload
 
@@ -18,7 +18,8 @@ _WHAT_IT_DOES: dict[str, str] = {Of.WRITES: "only reads", Of.READS: "only writes
 
 def asked_of(settings: Settings) -> tuple[Threshold, ...]:
     """Parse all thresholds of the settings; raises ThresholdError for an invalid one."""
-    return tuple(parse(text) for text in settings.thresholds)
+    workload = settings.workload_scenario.name if settings.workload_scenario else ""
+    return tuple(parse(text, workload) for text in settings.thresholds)
 
 
 def check(resolved: Resolved) -> None:
@@ -46,8 +47,8 @@ def check(resolved: Resolved) -> None:
         scenario = threshold.scenario
         if scenario is None:
             continue
-        named = [name for name in every_run() if _is_called(scenario, name)]
-        if not any(_has_figures(threshold, _workload(name)) for name in named):
+        named = [name for name in every_run(settings) if _is_called(scenario, name)]
+        if not any(_has_figures(threshold, workload_of(settings, name)) for name in named):
             of = threshold.of.of
             does = _WHAT_IT_DOES.get(of, f"sends no {of} request")
             raise UsageError(
@@ -77,11 +78,11 @@ def chosen_of(settings: Settings) -> tuple[str, ...]:
         return (DRILL_NAME,)
     if settings.command == SWEEP:
         return SWEPT
-    return settings.scenario_names if settings.command == BENCH and settings.headless else every_run()
+    return settings.scenario_names if settings.command == BENCH and settings.headless else every_run(settings)
 
 
 def for_run(
-    asked: Iterable[Threshold], scenario: str, users: int, workload: Workload, chosen: Sequence[str]
+    asked: Iterable[Threshold], scenario: str, users: int, workload: Workload, chosen: Sequence[Workload]
 ) -> tuple[Threshold, ...]:
     """The thresholds that apply to one run.
 
@@ -93,7 +94,7 @@ def for_run(
         scenario: the scenario's name in the catalogue, or the drill's.
         users: its number of users.
         workload: what it sends.
-        chosen: see `chosen_of`.
+        chosen: the workloads of `chosen_of`.
     """
     own = {scenario, scenario if scenario == DRILL_NAME else ran_as(scenario, users)}
     return tuple(
@@ -102,15 +103,14 @@ def for_run(
         if (
             threshold.scenario in own
             if threshold.scenario is not None
-            else _has_figures(threshold, workload)
-            or not any(_has_figures(threshold, _workload(name)) for name in chosen)
+            else _has_figures(threshold, workload) or not any(_has_figures(threshold, other) for other in chosen)
         )
     )
 
 
-def every_run() -> tuple[str, ...]:
+def every_run(settings: Settings) -> tuple[str, ...]:
     """Everything that the user can start on the screen."""
-    return (*names(), DRILL_NAME)
+    return (*names(), *(one.name for one in (*PRESETS, settings.workload_scenario) if one), DRILL_NAME)
 
 
 def _is_called(wanted: str, scenario: str) -> bool:
@@ -121,8 +121,9 @@ def _is_called(wanted: str, scenario: str) -> bool:
     return wanted == scenario or (users.isdecimal() and ran_as(scenario, int(users)) == wanted)
 
 
-def _workload(scenario: str) -> Workload:
-    return Workload.put_get(1.0) if scenario == DRILL_NAME else by_name(scenario).workload
+def workload_of(settings: Settings, name: str) -> Workload:
+    """What a scenario or the drill sends."""
+    return (settings.drill_scenario if name == DRILL_NAME else settings.scenario(name)).workload
 
 
 def _has_figures(threshold: Threshold, workload: Workload) -> bool:

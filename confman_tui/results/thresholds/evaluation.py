@@ -18,7 +18,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.histogram import slots_of
 from confman_tui.results.election_causes import cause_counts
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
-from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse
+from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import CAUSES, COUNTED_ANYWAY, Family, Of
 from confman_tui.settings.workload import OperationKind
 
@@ -231,7 +231,7 @@ def _worse(before: ThresholdResult, latest: ThresholdResult) -> ThresholdResult:
     if latest.value is None or before.value is None:
         return latest
     try:
-        most = parse(latest.expression).operator in ("<", "<=", "==")
+        most = parse_saved(latest.expression).operator in ("<", "<=", "==")
     except ThresholdError:  # from a file of another version
         return latest
     return (max if most else min)(latest, before, key=lambda one: one.value or 0.0)
@@ -242,7 +242,7 @@ def judged_again(before: Sequence[ThresholdResult], verification: Verification) 
     thresholds = []
     for held in before:
         try:
-            demanded = parse(held.expression)
+            demanded = parse_saved(held.expression)
         except ThresholdError:  # from a file of another version
             thresholds.append(held)
             continue

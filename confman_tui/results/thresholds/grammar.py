@@ -127,17 +127,23 @@ class Threshold:
         return OPERATORS[self.operator](value, self.limit)
 
 
-def parse(text: str) -> Threshold:
-    """Parse a threshold.
+def parse(text: str, workload: str = "") -> Threshold:
+    """Parse a threshold. ``workload``: the name of a workload file, which it may be for.
 
     Raises:
         ThresholdError: it is invalid.
     """
-    return _Parser(text.lower()).threshold()
+    return _Parser(text.lower(), workload).threshold()
+
+
+def parse_saved(expression: str) -> Threshold:
+    """Parse a threshold of a finished run, whatever workload it names. Raises ThresholdError."""
+    return parse(expression, expression.partition(":")[0])
 
 
 class _Parser:
-    def __init__(self, text: str) -> None:
+    def __init__(self, text: str, workload: str) -> None:
+        self._workloads = tuple(filter(None, (*(preset.name for preset in scenarios.PRESETS), workload)))
         self._text = text
         self._at = 0
 
@@ -179,8 +185,10 @@ class _Parser:
         name = match[1].strip()
         if name == FOR_ALL:
             return None
-        if not is_scenario(name):
-            known = (*scenarios.names(), scenarios.DRILL_NAME, FOR_ALL)
+        if not is_scenario(name) and scenarios.ran_as(name, 1) not in {
+            scenarios.ran_as(one, 1) for one in self._workloads
+        }:
+            known = (*scenarios.names(), scenarios.DRILL_NAME, FOR_ALL, *self._workloads)
             raise self._error(f"there is no such scenario; {_known(name, known)}", at)
         return name
 

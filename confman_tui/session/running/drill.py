@@ -35,10 +35,8 @@ from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.session.target.existing_data import refuse_writes
 from confman_tui.settings.fault_means import UNDOING
-from confman_tui.settings.scenarios import DRILL_NAME, by_name
+from confman_tui.settings.scenarios import DRILL_NAME
 
-LOAD = "write-10u"
-"""The scenario whose users write throughout the drill."""
 ALL_UP_S = 5.0
 """How long to wait for nodes that are still starting when the drill is requested."""
 LOAD_SETTLES_S = 0.5
@@ -52,9 +50,14 @@ async def run_drill(session: Session) -> DrillEnded | None:
         UsageError: the first fault is not possible here, or there are more users than this system allows connections.
         ClusterError: there is no leader, a node is down, or the data could not be seeded.
     """
-    refuse_writes(session.settings.read_only, (LOAD,))
+    load = session.settings.drill_scenario
+    refuse_writes(session.settings.read_only, (load.name,))
+    if not load.write_share:
+        raise UsageError(
+            f"a drill measures write downtime, but {load.name} only reads; give it an operation that writes"
+        )
     session.begin_activity()
-    await preflight(session, [plan_for(session, by_name(LOAD))], fault=session.settings.fault)
+    await preflight(session, [plan_for(session, load)], fault=session.settings.fault)
     await session.seed_if_needed()
     settings = session.settings
     plan = DrillPlan(
@@ -89,7 +92,9 @@ async def _prepare(session: Session, kind: FaultKind) -> ScenarioRun | None:
     leader = await session.cluster.wait_for_leader()
     if leader is None or session.stopping():
         return None
-    load = replace(plan_for(session, by_name(LOAD)), scenario=DRILL_NAME, duration_s=None, warmup_s=0.0)
+    load = replace(
+        plan_for(session, session.settings.drill_scenario), scenario=DRILL_NAME, duration_s=None, warmup_s=0.0
+    )
     run = await new_run(session, load)
     if not session.stopping():
         await _look_ahead(session, kind)

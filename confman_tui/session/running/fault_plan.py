@@ -13,7 +13,6 @@ from confman_tui.session.target.finding import nodes_of
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_means import FaultMeans, Target
 from confman_tui.settings.fault_schedule import RandomFaults, Schedule, ScheduleError, check, draw, parse, written
-from confman_tui.settings.scenarios import by_name
 from confman_tui.settings.setting import DRILL
 
 
@@ -35,7 +34,7 @@ def check_faults(settings: Settings) -> None:
     if settings.headless:
         steps = bool(settings.user_steps or settings.payload_steps)
         own = settings.duration_s or (settings.step_s if steps else None)
-        lengths = [own or by_name(name).duration_s for name in settings.scenario_names]
+        lengths = [own or settings.scenario(name).duration_s for name in settings.scenario_names]
     for length in lengths:
         ends_s = None if length is None else settings.warmup_s + length
         faults_of_run(settings, nodes=nodes, demo=settings.demo, ends_s=ends_s)

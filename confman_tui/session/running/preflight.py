@@ -11,6 +11,7 @@ from confman_tui.session.running.runs import planned_writes, schedule_of
 from confman_tui.session.session import Session
 from confman_tui.settings.fault_kinds import LINKS, FaultKind
 from confman_tui.workloads.data.space import stored_bytes
+from confman_tui.workloads.support import check_workload
 
 _STALLING = frozenset((FaultKind.PAUSE, *LINKS))
 """Faults that make requests hang instead of fail."""
@@ -33,6 +34,7 @@ async def preflight(
     settings, cluster = session.settings, session.cluster
     warnings: dict[str, None] = {}
     for plan in plans:
+        check_workload(plan.scenario, plan.workload, cluster.system, plan.payload_bytes, plan.payload_kind)
         # remote workers raise their own limit
         if settings.workers or not settings.expect_workers:
             allow(plan.users, len(cluster.monitor.nodes), settings.workers + settings.expect_workers)
@@ -40,7 +42,7 @@ async def preflight(
         if (limit := cluster.connection_limit) is not None:
             warnings[limit.check(plan, len(cluster.monitor.view.ready), stalls=not _STALLING.isdisjoint(faults))] = None
     if not settings.read_only:
-        await _check_quota(session, [plan for plan in plans if plan.write_share])
+        await _check_quota(session, [plan for plan in plans if not plan.workload.read_only])
     for warning in filter(None, warnings):
         session.notice(warning, Level.WARNING)
 
@@ -51,5 +53,5 @@ async def _check_quota(session: Session, writing: Sequence[RunPlan]) -> None:
     space = await dataset.space()
     seeding = 0 if dataset.seeded else stored_bytes(dataset.tier.keys, dataset.usual_bytes)
     space.check_bytes("seeding", seeding)
-    runs = sum(stored_bytes(planned_writes(plan), plan.payload_bytes) for plan in writing)
+    runs = sum(stored_bytes(planned_writes(plan) + plan.workload.seeded_keys, plan.value_bytes) for plan in writing)
     space.check_bytes(", ".join(dict.fromkeys(plan.scenario for plan in writing)), seeding + runs)

@@ -20,6 +20,7 @@ from confman_tui.results.previous_run import KeptRun
 from confman_tui.results.statistics.repeats import combined
 from confman_tui.results.thresholds.asked import asked_of, for_run
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
+from confman_tui.session.running.canary import write_canaries
 from confman_tui.session.running.conclusion import conclude
 from confman_tui.session.running.fault_conductor import faults_conducted
 from confman_tui.session.running.fault_plan import faults_of_run, schedule_words
@@ -75,6 +76,9 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
     """The plan of a scenario's run according to the present settings."""
     settings, dataset, rate = session.settings, session.cluster.dataset, session.settings.rate
     payload_bytes = (step.payload_bytes if step is not None else None) or settings.payload_bytes
+    payload_bytes = max(scenario.workload.sizes(payload_bytes))
+    if rate is None and not settings.user_steps:
+        rate = scenario.rate
     timeout_s = session.cluster.request_timeout_s
     if settings.request_timeout_s is None:
         # large values take their time: 50 MB took a real cluster up to 7 s
@@ -180,11 +184,12 @@ async def new_run(session: Session, plan: RunPlan, stem: str = "", schedule: Sch
     """Prepare the workers and count the entries. The run itself begins with `Engine.run`. Returns soon after a stop,
     for which the caller must check. Raises UsageError if its writes would not fit into the cluster."""
     await session.wait_for_workers()
+    plan = await _with_own_keys(session, plan)
     await session.cluster.watch.prepare_run()
     entries_before = await session.cluster.count_entries() or 0  # None after a stop: the run will not begin
     space = await session.cluster.dataset.space() if plan.write_share else Space()
-    space.check(plan.scenario, planned_writes(plan), plan.payload_bytes)
-    thresholds = for_run(asked_of(session.settings), plan.scenario, plan.users, plan.workload, session.chosen_scenarios)
+    space.check(plan.scenario, planned_writes(plan), plan.value_bytes)
+    thresholds = for_run(asked_of(session.settings), plan.scenario, plan.users, plan.workload, session.chosen_workloads)
     return ScenarioRun(
         plan,
         settings_here(session),
@@ -200,13 +205,30 @@ async def new_run(session: Session, plan: RunPlan, stem: str = "", schedule: Sch
     )
 
 
+async def _with_own_keys(session: Session, plan: RunPlan) -> RunPlan:
+    """Replace the keys of the previous workload with those of this one, if it has any."""
+    cluster, workload = session.cluster, plan.workload
+    if workload.keys:
+        session.phase(Phase.SEEDING, f"{workload.keys:,} keys of {workload.name or plan.scenario}")
+    await cluster.dataset.remove_workload_keys()
+    if not workload.keys:
+        return plan
+    key_space = await cluster.dataset.seed_workload_keys(workload, plan.payload_bytes)
+    await cluster.monitor.wait_until_calm(CALM_WITHIN_S, session.stopping)
+    return replace(plan, key_space=key_space)
+
+
 def planned_writes(plan: RunPlan) -> float:
     """How many entries a run writes at most, by its rate or its users' pauses. Of a run without such a bound, what it
     may write before it can be stopped."""
     pause_s = sum(plan.wait_s) / 2
     rate = plan.rate or (plan.users / pause_s if pause_s else 0.0)
     if not rate:
-        return plan.write_share * min(plan.users * _FASTEST_USER, _FASTEST_BYTES / plan.payload_bytes) * STOPS_WITHIN_S
+        return (
+            plan.write_share
+            * min(plan.users * _FASTEST_USER, _FASTEST_BYTES / plan.workload.mean_bytes(plan.payload_bytes))
+            * STOPS_WITHIN_S
+        )
     return plan.write_share * rate * (plan.warmup_s + (plan.duration_s or STOPS_WITHIN_S))
 
 
@@ -221,7 +243,7 @@ def announce(session: Session, run: ScenarioRun, *, number: int = 1, runs: int =
             plan.users,
             plan.duration_s,
             run.entries_before,
-            plan.payload_bytes,
+            plan.workload.mean_bytes(plan.payload_bytes),
             rate=plan.rate,
             warmup_s=plan.warmup_s,
             run=number,
@@ -240,9 +262,11 @@ def under_way(session: Session, run: ScenarioRun) -> Iterator[None]:
     session.set_run(run)
     cluster.incidents.load_changed()
     cluster.read_check.begin(run.plan.scenario)
+    canaries = asyncio.create_task(write_canaries(cluster, run), name="canaries")
     try:
         yield
     finally:
+        canaries.cancel()
         session.set_run(None)
         cluster.read_check.drop()
         if cluster.monitor.booking:

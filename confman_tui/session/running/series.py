@@ -21,7 +21,7 @@ from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import Step, plan_for, run_scenario, settings_here
 from confman_tui.session.session import Session
 from confman_tui.session.target.existing_data import refuse_writes
-from confman_tui.settings.scenarios import SWEPT, Scenario, by_name
+from confman_tui.settings.scenarios import SWEPT, Scenario
 from confman_tui.settings.setting import SWEEP
 from confman_tui.settings.volume import Volume
 
@@ -103,7 +103,7 @@ async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioRe
     session.begin_activity()
     plans = [
         plan_for(session, scenario, step)
-        for scenario in map(by_name, names)
+        for scenario in map(session.settings.scenario, names)
         for step in _steps(session, scenario).values() or [None]
     ]
     await preflight(session, plans * session.settings.repeat)
@@ -113,9 +113,9 @@ async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioRe
         if session.stopping():
             break
         if session.settings.user_steps or session.settings.payload_steps:
-            await _run_steps(session, by_name(name))
+            await _run_steps(session, session.settings.scenario(name))
             continue
-        result = await run_scenario(session, by_name(name))
+        result = await run_scenario(session, session.settings.scenario(name))
         if result is not None:
             done.append(result)
     session.rest()
@@ -212,7 +212,11 @@ async def run_sweep(session: Session) -> None:
     if not dataset.claimed and held > TOO_MANY * sizes[-1] and (await dataset.survey()).free == ():
         raise EntriesInTheWayError(held, 0)
     (await dataset.space()).check("the sweep", sizes[-1] - held, dataset.usual_bytes)
-    await preflight(session, [plan_for(session, by_name(name), step) for name in SWEPT] * len(sizes), scheduled=False)
+    await preflight(
+        session,
+        [plan_for(session, session.settings.scenario(name), step) for name in SWEPT] * len(sizes),
+        scheduled=False,
+    )
     await session.seed_if_needed()
     if not session.stopping():
         try:
@@ -301,7 +305,7 @@ def _with_size(result: ScenarioResult, size: int) -> ScenarioResult:
 async def _measure(session: Session, label: str, size: int, length: float) -> tuple[ScenarioResult, ...]:
     results: list[ScenarioResult] = []
     for name in SWEPT:
-        scenario = by_name(name)
+        scenario = session.settings.scenario(name)
 
         async def prepare(writes: bool = scenario.write_share > 0) -> None:
             session.phase(Phase.CLEANING, "what was written meanwhile")

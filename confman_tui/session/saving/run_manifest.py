@@ -64,6 +64,7 @@ def planned(plan: RunPlan, entries_before: int) -> dict[str, Any]:
     """The manifest's fields from the plan of a scenario's run."""
     return {
         "of_scenario": plan.scenario,
+        "workload": plan.workload.description,
         "users": plan.users,
         "rate": plan.rate,
         "duration_s": plan.duration_s,

@@ -223,7 +223,7 @@ class ScenarioRun:
     def _stop_before_full(self, sample: SecondSample) -> None:
         self._written += sample.writes_ok
         soon = self._written + STOPS_WITHIN_S * sample.writes_ok
-        if not (self._full or self.outcome or self._space.holds(soon, self.plan.payload_bytes)):
+        if not (self._full or self.outcome or self._space.holds(soon, self.plan.value_bytes)):
             self._full = "its writes were about to use up the cluster's quota"
             self._emit(NoticeGiven(Level.WARNING, f"{self.name} is stopped: {self._full}", self._clock()))
             self._engine.stop_run()
@@ -334,6 +334,7 @@ class ScenarioRun:
             reads_verdict=reads_verdict,
             payload_kind=self.plan.payload_kind if self.plan.write_share > 0 else None,
             files=(*(str(file) for file in outcome.files), *registry),
+            workload=self.plan.workload.description,
             rate=self.plan.rate,
             request_timeout_s=self.plan.request_timeout_s,
             reads=self.plan.reads if self.plan.target is Target.ANY else None,

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import secrets
 import time
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
@@ -24,11 +25,22 @@ from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import CLEAN
-from confman_tui.settings.tiers import BEGINNING, PROBE_NAMESPACE, SHARED_NAMESPACES, TIERS, is_of_tier, namespaces_of
+from confman_tui.settings.tiers import (
+    BEGINNING,
+    PROBE_NAMESPACE,
+    SHARED_NAMESPACES,
+    TIERS,
+    is_of_tier,
+    namespaces_of,
+    workload_namespaces,
+)
+from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.workloads.data import key_registry, removal, seeding
 from confman_tui.workloads.data.lease import STOPPED_WITHIN_S, Lease
 from confman_tui.workloads.data.removal import Survey
 from confman_tui.workloads.data.space import Space
+from confman_tui.workloads.keyspace import KeySpace
+from confman_tui.workloads.probe import key_prefix
 
 PROGRESS_EVERY_S = 0.1
 """Least seconds between two events about the same progress."""
@@ -94,6 +106,8 @@ class Dataset:
         """Set when the program ends: work that may continue after a stop is then stopped, too."""
         self._clock = clock
         self._lease: Lease | None = None
+        self._key_space: KeySpace | None = None
+        """The keys of the latest workload, until they are removed."""
         self._leftovers: tuple[str, ...] = ()
         self._other_keys: int | None = None
         """Counted once, because that is expensive for a large cluster."""
@@ -238,6 +252,7 @@ class Dataset:
         (await self.space()).check("restoring the seeded keys", len(self.keys), self.seeded_bytes)
         await self._before_removing()
         try:
+            await self.remove_workload_keys(stop)
             await seeding.reset_to_seeded(
                 self._client,
                 self._leader,
@@ -284,6 +299,31 @@ class Dataset:
             self.keys, self._seeded_keys = self._seeded_keys, ()
             await self._reset(self._ending)
 
+    async def seed_workload_keys(self, workload: Workload, payload_bytes: int) -> KeySpace:
+        """Create a workload's own keys for one run; fewer after a stop. Raises UsageError if they would not fit."""
+        (await self.space()).check("seeding", workload.seeded_keys, workload.mean_bytes(payload_bytes))
+        listed = min(workload.list_size, workload.keys) if OperationKind.LIST in workload.mix else 0
+        keys = KeySpace(workload_namespaces(self.tier.name), secrets.token_hex(3), workload.keys, listed)
+        self._key_space, self.dirty = keys, True
+        if listed:  # what a killed run left there would be listed, too
+            await removal.remove(self._client, self._leader, keys.namespaces, lambda done, total: None, self._stop)
+        if workload.seeded_keys:
+            sizes, progress = workload.sizes(payload_bytes), Progress(Phase.SEEDING, self._emit)
+            await seeding.seed_key_space(self._client, self._leader, keys, sizes, progress, self._stop)
+        return keys
+
+    async def remove_workload_keys(self, stop: asyncio.Event | None = None) -> None:
+        """Remove the latest workload's own keys and its canaries, if there are any."""
+        keys, stop = self._key_space, stop or self._stop
+        if keys is None:
+            return
+        await self._before_removing()
+        await removal.remove(self._client, self._leader, keys.namespaces, Progress(Phase.CLEANING, self._emit), stop)
+        canary = key_prefix(keys.token)
+        await removal.remove_keys(self._client, self._leader, PROBE_NAMESPACE, lambda key: key.startswith(canary), stop)
+        if not stop.is_set():
+            self._key_space = None
+
     async def remove_spent_probe_keys(self) -> None:
         # Only these, because programs on other tiers share the namespace, and the probe still writes there.
         await removal.remove_keys(
@@ -323,6 +363,7 @@ class Dataset:
         await self._before_removing()
         self.seeded = False
         await removal.remove(self._client, self._leader, namespaces, Progress(Phase.CLEANING, self._emit), stop)
+        await self.remove_workload_keys(stop)
 
     async def _before_removing(self) -> None:
         if self.before_removing is not None:

@@ -12,7 +12,7 @@ from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.session.events import Level, NoticeGiven, Phase
 from confman_tui.session.target.dataset import Dataset, Progress
-from confman_tui.settings.scenarios import by_name
+from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.systems import ETCD
 from confman_tui.workloads.data.removal import Survey
 
@@ -104,7 +104,8 @@ class ExistingData(Dataset):
 
 def refuse_writes(read_only: bool, names: Sequence[str]) -> None:
     """Raise UsageError if nothing may be written but one of these scenarios writes."""
-    writing = [name for name in names if read_only and by_name(name).write_share > 0]
+    reading = {scenario.name for scenario in CATALOGUE if scenario.workload.read_only}
+    writing = [name for name in names if read_only and name not in reading]
     if writing:
         raise UsageError(
             f"--read-only: {', '.join(writing)} {'writes' if len(writing) == 1 else 'write'}; "

@@ -11,6 +11,7 @@ from dataclasses import dataclass, fields
 from pathlib import Path
 from typing import Any
 
+from confman_tui.settings import scenarios
 from confman_tui.settings.options.checks import CheckOptions
 from confman_tui.settings.options.cluster import ClusterOptions
 from confman_tui.settings.options.data import DataOptions
@@ -22,8 +23,9 @@ from confman_tui.settings.options.results import EXPORT_FORMATS, REPORT_FORMATS,
 from confman_tui.settings.options.screen import ScreenOptions
 from confman_tui.settings.options.watching import WatchOptions
 from confman_tui.settings.options.workers import MAX_WORKERS, WorkerOptions
+from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import Setting
-from confman_tui.settings.values import Verify
+from confman_tui.settings.values import KB, Verify
 
 __all__ = ["BY_NAME", "EXPORT_FORMATS", "MAX_WORKERS", "REPORT_FORMATS", "SETTINGS", "Settings"]
 
@@ -49,6 +51,18 @@ class Settings(
     words: tuple[str, ...] = ()
     """The words after the command on the command line."""
 
+    def scenario(self, name: str) -> Scenario:
+        """The workload file, preset or built-in scenario of this name; raises KeyError. A payload other than the
+        default replaces its value sizes."""
+        custom = self.workload_scenario
+        found = custom if custom is not None and custom.name == name else scenarios.by_name(name)
+        return found.without_value_sizes() if self.payload_steps or self.payload_bytes != KB else found
+
+    @property
+    def drill_scenario(self) -> Scenario:
+        """The load of a drill."""
+        return self.scenario(self.workload_scenario.name if self.workload_scenario else scenarios.DRILL_LOAD)
+
     def hide(self, text: str) -> str:
         """A text in which the API key and the password are replaced."""
         for secret in (self.api_key, self.password):
@@ -59,7 +73,7 @@ class Settings(
         """The settings as plain JSON values, without secrets."""
         document: dict[str, Any] = {}
         for item in fields(self):
-            if item.name in ("api_key", "worker_token", "password"):
+            if item.name in ("api_key", "worker_token", "password", "workload_scenario"):
                 continue
             value = getattr(self, item.name)
             if isinstance(value, (Path, Verify)):

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import scenarios, values
-from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.scenarios import Reads, Scenario
 from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_DRILL, BENCH_OR_SWEEP, MAKES_LOAD, RUNS, setting
 
 _run_length = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
@@ -29,6 +29,15 @@ class RunOptions:
     )
     """Names of the scenarios to run headless, in order, each once, never empty. For ``runs``: only runs of these are
     listed, if any are named."""
+    workload: str | None = _option(
+        "--workload FILE",
+        BENCH_OR_DRILL,
+        f"your own mix of operations: a TOML file, or a preset ({', '.join(one.name for one in scenarios.PRESETS)}); "
+        f"key {scenarios.WORKLOAD_KEY} starts it in the TUI, and drills use it as their load",
+        values.text,
+    )
+    workload_scenario: Scenario | None
+    """What ``workload`` describes."""
     users: int | None = _option(
         "--users N[,N…]",
         BENCH_OR_DRILL,

@@ -14,7 +14,15 @@ from confman_tui.clients.api import Entry, KeyReadOnlyError
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests, Progress, StoppedError
 from confman_tui.core.errors import ClusterError
-from confman_tui.settings.tiers import BEGINNING, SHARED_NAMESPACES, TIERS, is_ours, namespaces_of, owner_namespace
+from confman_tui.settings.tiers import (
+    BEGINNING,
+    SHARED_NAMESPACES,
+    TIERS,
+    is_ours,
+    namespaces_of,
+    owner_namespace,
+    workload_namespaces,
+)
 from confman_tui.workloads.data.lease import Owner, owners
 from confman_tui.workloads.streams.lease_registry import revoke_registered
 
@@ -83,7 +91,7 @@ async def survey(
     for tier, owner in (await owners(client, node, tuple(TIERS))).items():
         if owner.is_this:
             continue
-        of_tier = {*namespaces_of(TIERS[tier]), owner_namespace(tier)}
+        of_tier = {*namespaces_of(TIERS[tier]), *workload_namespaces(tier), owner_namespace(tier)}
         used.append(UsedTier(tier, owner, tuple(sorted(found & of_tier))))
         if owner.here or not claimed_elsewhere:
             free -= {*of_tier, *SHARED_NAMESPACES}

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import random
 import secrets
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from confman_tui.clients.api import Entry
@@ -19,6 +20,7 @@ from confman_tui.settings.tiers import Tier, is_ours, namespaces_of
 from confman_tui.workloads.data.key_registry import Key
 from confman_tui.workloads.data.removal import PASSES
 from confman_tui.workloads.data.seeded_values import seeded_value
+from confman_tui.workloads.keyspace import KeySpace
 
 SMALL_AT_ONCE = 64
 """Most small requests at one time: a leader replicates those that wait together."""
@@ -78,6 +80,35 @@ async def fill(
     requests = LeaderRequests(leader_of, stop)
     keys = [(namespaces[number % len(namespaces)], key) for number, key in enumerate(_fresh_keys(count))]
     return await _write_until_stopped(client, requests, keys, payload_bytes, progress)
+
+
+async def seed_key_space(
+    client: ConfmanClient,
+    leader_of: LeaderOf,
+    keys: KeySpace,
+    sizes: Mapping[int, float],
+    progress: Progress,
+    stop: asyncio.Event,
+) -> None:
+    """Write a workload's own keys, with value sizes drawn by their weights; otherwise like `seed`."""
+    requests, done = LeaderRequests(leader_of, stop), 0
+    by_size: dict[int, list[Key]] = {size: [] for size in sizes}
+    # the same draw in every run, so that the popular keys have the same sizes
+    for number, size in enumerate(random.Random(0).choices(list(sizes), list(sizes.values()), k=keys.count)):
+        by_size[size].append(keys.key(number))
+
+    async def create(name: str) -> None:
+        await requests.do(lambda leader: client.put_namespace(leader, name, "confman-tui, keys of a workload"))
+
+    def note(written: Sequence[Key]) -> None:
+        nonlocal done
+        done += len(written)
+        progress(done, keys.count)
+
+    with contextlib.suppress(StoppedError):
+        await requests.each({keys.key(0)[0], keys.key(keys.count - 1)[0]}, create, client.concurrency)
+        for size, of_size in by_size.items():
+            await _write(client, requests, of_size, size, note)
 
 
 async def _write_until_stopped(

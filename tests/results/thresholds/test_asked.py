@@ -8,6 +8,7 @@ from confman_tui.results.thresholds.listing import listing
 from confman_tui.results.thresholds.metrics import METRICS
 from confman_tui.settings import resolve
 from confman_tui.settings.resolution import Flags
+from confman_tui.settings.scenarios import by_name
 from confman_tui.settings.workload import Workload
 
 
@@ -109,7 +110,16 @@ def test_each_run_has_those_that_are_its_own():
     every = every_run()
 
     def of(scenario, users, share, chosen=every):
-        return [str(one) for one in for_run(asked, scenario, users, Workload.put_get(share), chosen)]
+        return [
+            str(one)
+            for one in for_run(
+                asked,
+                scenario,
+                users,
+                Workload.put_get(share),
+                [by_name(name.replace("drill", "write-10u")).workload for name in chosen],
+            )
+        ]
 
     assert of("write-10u", 10, 1.0) == [texts[0], texts[2], texts[4]]
     assert of("write-1u", 1, 1.0) == [texts[0], texts[4]]

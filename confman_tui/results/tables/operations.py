@@ -1,0 +1,42 @@
+"""The results of a workload, per operation."""
+
+from __future__ import annotations
+
+from confman_tui.load.run_model import SecondSample
+from confman_tui.results.formatting import count, milliseconds, rate
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.tables.model import NO_TABLE, Table
+from confman_tui.settings.workload import OperationKind
+
+_HEADING = ("operation", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms")
+_PUT_GET = {OperationKind.GET, OperationKind.PUT}
+
+
+def operations_table(result: ScenarioResult) -> Table:
+    """A row per operation. Empty for the built-in scenarios that the totals of reads and writes describe."""
+    outcome = result.outcome
+    if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _PUT_GET):
+        return NO_TABLE
+    seconds = max(outcome.ended - outcome.started, 1e-9)
+    rows = [
+        (
+            *(kind, count(part.requests), count(part.failures), rate(part.ok / seconds)),
+            *map(milliseconds, (part.p50_us, part.p95_us, part.p99_us, part.max_us)),
+        )
+        for kind, part in outcome.operations.items()
+    ]
+    return Table("Operations", _HEADING, rows, (result.workload,), spare=("p95 ms", "max ms", "requests", "p50 ms"))
+
+
+def live_operations_table(sample: SecondSample | None) -> Table:
+    """The same for the last second of a run in progress."""
+    if sample is None:
+        return NO_TABLE
+    seconds = max(sample.end - sample.start, 1e-3)
+    rows = [
+        (kind, count(part.failed), rate(part.ok / seconds), milliseconds(part.p50_us), milliseconds(part.p99_us))
+        for kind in OperationKind
+        if (part := sample.operations.get(kind)) is not None
+    ]
+    heading = ("operation", "failed", "req/s", "p50 ms", "p99 ms")
+    return Table("Operations, last second", heading, rows, spare=("p50 ms",))

@@ -1,0 +1,44 @@
+"""Canary writes beside a workload that overwrites or deletes keys.
+
+Reading a key back shows only its last write. If the cluster lost a stretch of its log and every key was written again
+afterwards, nothing would be missing. Canaries are never overwritten, so the durability check still sees the gap.
+"""
+
+from __future__ import annotations
+
+import asyncio
+
+from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.target.connection import Connection
+from confman_tui.settings.workload import WRITE_KINDS, OperationKind
+from confman_tui.workloads.probe import WriteProbe
+
+INTERVAL_S = 0.2
+_MAX_IN_FLIGHT = 4
+"""They share the session's client, whose other requests must not wait for them."""
+
+
+async def write_canaries(cluster: Connection, run: ScenarioRun) -> None:
+    """Write until the run's load has ended, if the workload needs them and ``--probe`` is not off."""
+    keys, monitor = run.plan.key_space, cluster.monitor
+    masks_losses = run.plan.workload.share(*WRITE_KINDS - {OperationKind.PUT})
+    if keys is None or not masks_losses or run.settings.probe_s == 0 or run.settings.verify.mode == "off":
+        return
+    # Without nodes of its own to try, the probe writes only when it is nudged.
+    probe = WriteProbe(
+        cluster.client,
+        monitor.book,
+        lambda: None,
+        tuple,
+        probe_s=INTERVAL_S,
+        max_in_flight=_MAX_IN_FLIGHT,
+        run_id=keys.token,
+    )
+    probe.start()
+    try:
+        while run.outcome is None:
+            if (leader := monitor.view.leader) is not None:
+                probe.nudge(leader)
+            await asyncio.sleep(INTERVAL_S)
+    finally:
+        await probe.stop()
