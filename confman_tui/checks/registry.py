@@ -4,13 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from confman_tui.checks.leases import check_leases
 from confman_tui.checks.run_history import RunHistory
+from confman_tui.checks.watches import check_watches
 from confman_tui.history.finding import Finding
 
 Check = Callable[[RunHistory], Finding | None]
 """A pure function; it returns None if the history has no operations of its kind."""
 
-CHECKS: tuple[Check, ...] = ()
+CHECKS: tuple[Check, ...] = (
+    check_watches,
+    check_leases,
+)
 """Durability and reads are not listed: their results have JSON objects of their own (see `results.findings`)."""
 
 

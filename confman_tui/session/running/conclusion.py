@@ -9,7 +9,7 @@ from confman_tui.checks.reads.judgement import check_reads
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.results.model import ScenarioResult
-from confman_tui.session.events import CheckEnded
+from confman_tui.session.events import CheckEnded, Phase
 from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
@@ -23,6 +23,9 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
     cluster, outcome = session.cluster, run.outcome
     assert outcome is not None
     has_registers = await cluster.read_check.stop()
+    if run.streams.name:
+        session.phase(Phase.VERIFYING, run.streams.name)
+        await run.streams.finish(session.stop_verifying, session.settings.wait_s)
     cluster.monitor.drain()
     log, started = cluster.monitor.stop_booking(), outcome.started - run.plan.warmup_s
     history = RunHistory(log, tuple(cluster.incidents.faults), started, outcome.ended, run.plan.access.system)

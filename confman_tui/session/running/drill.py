@@ -68,7 +68,7 @@ async def run_drill(session: Session) -> DrillEnded | None:
     )
     run = await _prepare(session, plan.kind)
     ended: DrillEnded | None = None
-    if run is not None:
+    if run is not None and await run.streams.start(session.stop_asked):
         session.phase(Phase.DRILL, f"{plan.rounds} round{'s' if plan.rounds != 1 else ''} of {plan.kind}")
         announce(session, run)
         cluster = LoadedCluster(session, run)

@@ -31,6 +31,7 @@ from confman_tui.settings.fault_schedule import Schedule
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import Reads, Scenario, Target, ran_as
 from confman_tui.workloads.data.space import Space
+from confman_tui.workloads.streams.calls import stream_connections
 
 CALM_WITHIN_S = 5.0
 """How long a run waits at most for a calm watch. Seeding a slow cluster can make the watch alert, and its polls and
@@ -85,7 +86,10 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
         timeout_s += int(time_for(max(payload_bytes, dataset.seeded_bytes)))
     own_users = scenario.users if rate is None else senders_for(rate, scenario.users, timeout_s)
     if rate is not None and (limit := session.cluster.connection_limit) is not None:
-        own_users = min(own_users, limit.safe_users(timeout_s))
+        own_users = min(
+            own_users,
+            limit.safe_users(timeout_s, stream_connections(scenario.workload.watchers, scenario.workload.leases)),
+        )
     return RunPlan(
         scenario=scenario.name,
         users=(step.users if step is not None else settings.users) or own_users,
@@ -162,7 +166,7 @@ async def _prepare(session: Session, scenario: Scenario, step: Step | None, numb
         await cluster.monitor.wait_until_calm(CALM_WITHIN_S, session.stopping)
     plan = plan_for(session, scenario, step)
     run = await new_run(session, plan, step.stem if step is not None else "", schedule_of(session, plan, step))
-    if session.stopping():
+    if session.stopping() or not await run.streams.start(session.stop_asked):
         return None
     session.phase(Phase.RUNNING, scenario.name)
     if run.faults.schedule:
@@ -268,6 +272,7 @@ def under_way(session: Session, run: ScenarioRun) -> Iterator[None]:
     finally:
         canaries.cancel()
         session.set_run(None)
+        run.streams.close()
         cluster.read_check.drop()
         if cluster.monitor.booking:
             cluster.monitor.stop_booking()

@@ -52,6 +52,7 @@ from confman_tui.session.events import (
     Sink,
     WritesAcknowledged,
 )
+from confman_tui.session.monitors.streams import StreamMonitor
 from confman_tui.session.monitors.threshold_watch import ThresholdWatch
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
@@ -133,6 +134,7 @@ class ScenarioRun:
         self.name = plan.scenario if named else ran_as(plan.scenario, plan.users)
         self.stem = stem or self.name
         self.faults = RunFaults(schedule)
+        self.streams = StreamMonitor(plan, cluster.monitor, cluster.client, emit, clock)
         self.settings = settings
         self._engine = engine
         self._cluster = cluster

@@ -56,25 +56,28 @@ class ConnectionLimit:
     def __str__(self) -> str:
         return f"{self.connections} connections from one address ({self.setting})"
 
-    def safe_users(self, request_timeout_s: float) -> int:
+    def safe_users(self, request_timeout_s: float, beside: int = 0) -> int:
         """How many users can send to one node, even through a stall."""
-        return max(1, max(self.connections - RESERVED_IN_STALL, 30) // ceil(STALL_S / request_timeout_s))
+        return max(1, max(self.connections - RESERVED_IN_STALL - beside, 30) // ceil(STALL_S / request_timeout_s))
 
-    def check(self, plan: RunPlan, nodes: int, *, stalls: bool) -> str:
+    def check(self, plan: RunPlan, nodes: int, *, stalls: bool, beside: int = 0) -> str:
         """A warning if an unplanned stall would exceed the limit; empty otherwise.
 
         Args:
             plan: the run.
             nodes: how many get load.
             stalls: whether the run will pause or isolate a node.
+            beside: connections to a node for watchers and leases.
 
         Raises:
             UsageError: the run would exceed it.
         """
         # Users of a node that fails move to the others.
         shared_by = max(1, nodes - 1) if _one_node_per_user(plan) else 1
-        safe = shared_by * self.safe_users(plan.request_timeout_s)
-        most = safe if stalls else shared_by * max(1, self.connections - RESERVED)
+        safe = shared_by * self.safe_users(plan.request_timeout_s, beside)
+        most = safe if stalls else shared_by * max(1, self.connections - RESERVED - beside)
+        if beside and beside + RESERVED >= self.connections:
+            raise UsageError(f"watchers and leases need {beside} connections, too many for a node's limit of {self}")
         if plan.users > most:
             raise UsageError(
                 f"{plan.users:,} users would exceed a node's limit of {self}{' during the fault' * stalls} and lock "

@@ -26,6 +26,11 @@ CONNECTIONS = 16
 RETRY_S = 0.1
 
 
+def stream_connections(watchers: int, leases: int) -> int:
+    """How many connections to one node they may occupy, including requests that hang there after a timeout."""
+    return watchers + 2 * CONNECTIONS if watchers or leases else 0
+
+
 async def rest(seconds: float, unless: asyncio.Event) -> None:
     """Sleep, but only until the event is set."""
     with suppress(TimeoutError):
@@ -79,6 +84,9 @@ class Caller:
         self.refused = False
         """Whether a request was refused in a way that a retry can't fix."""
         self._turns = asyncio.Semaphore(CONNECTIONS)
+        self._stalled: dict[str, float] = {}
+        """Members whose last request timed out, and when each may get the next. Consul counts an abandoned request
+        against its connection limit for as long as it hangs, so they get one at a time."""
 
     def member(self, turn: int) -> str:
         """The members in rotation."""
@@ -87,13 +95,27 @@ class Caller:
     async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> Attempt[_T]:
         """Try a call once. The wait for a free connection is not part of its time."""
         async with self._turns:
-            node, start, result = self.member(turn), self.clock(), None
+            node = await self._available(turn, timeout_s)
+            start, result = self.clock(), None
             try:
                 async with asyncio.timeout(timeout_s):
                     result = await perform(self.client, node, call)
+                self._stalled.pop(node, None)
             except TimeoutError:
+                self._stalled.setdefault(node, 0.0)
                 self.error = f"{node} did not respond within {timeout_s:g} s"
             except ClusterError as error:
+                self._stalled.pop(node, None)
                 self.error = str(error)
                 self.refused |= isinstance(error, KeyRefusedError | KeyReadOnlyError | RejectedError)
             return Attempt(node, start, self.clock(), result)
+
+    async def _available(self, turn: int, timeout_s: float) -> str:
+        while True:
+            for node in map(self.member, range(turn, turn + len(self.members))):
+                if node not in self._stalled:
+                    return node
+                if self._stalled[node] <= self.clock():
+                    self._stalled[node] = self.clock() + timeout_s
+                    return node
+            await asyncio.sleep(RETRY_S / 2)
