@@ -140,6 +140,7 @@ class BaseApp(CrashKeepingApp):
             self.state,
             held=self.held is not None,
             other_graph=board.other_graph,
+            table_is_a_page=board.table_is_a_page,
             graphs_shown=board.graphs_shown,
             log_shown=board.plan is None or board.plan.log > 0,
             live=self.window.live,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.cluster.states import NodeState
+from confman_tui.results.tables.model import Tone
 from confman_tui.session.events import Level
 from confman_tui.tui.charts.palette import role_colors, term_color
 
@@ -98,6 +99,10 @@ class Look:
     def level(self, level: Level) -> str:
         """A message's colour."""
         return {Level.INFO: self.text, Level.WARNING: self.warn, Level.ERROR: self.alarm}[level]
+
+    def tone(self, tone: Tone) -> str:
+        """The style of a table's row."""
+        return {"good": self.good, "bad": f"bold {self.alarm}", "warn": self.warn, "plain": self.text}[tone]
 
     def pill(self, color: str) -> str:
         """Bold text on a background of ``color``."""

@@ -23,7 +23,10 @@ LEAST_LOG = 4
 """Rows that the log needs, its frame included."""
 LEAST_GRAPH = 6
 """Rows that a graph needs inside its frame."""
-
+TABLE_ROWS, GOOD_GRAPH = 6, 15
+"""The table scrolls if it has more scenarios than the first, unless the graphs keep as many rows as the second."""
+TWO_GRAPHS_WIDTH = 80
+"""From this width on, `watch` shows graphs side by side."""
 
 METRICS_WIDTH = 120
 """From this width on, cards can have a line for the nodes' own metrics …"""
@@ -56,7 +59,7 @@ class Plan:
     """Whether timeline and graphs have a frame."""
     graphs: int
     graph_count: int
-    """How many graphs are shown at once: 0, 1 or 2."""
+    """How many graphs are shown at once: 0, 1, 2 or, in `watch`, 4."""
     graphs_beside: bool
     table: int
     """Rows of the scenario table with its frame; 0: the running row replaces it."""
@@ -98,14 +101,17 @@ def plan(width: int, height: int, nodes: int, scenarios: int) -> Plan:
     header = 2
     fixed = header + cards + timeline + keys
     least_graph = LEAST_GRAPH + (2 if framed else 0)
-    table = scenarios + 4
+    table = min(scenarios, TABLE_ROWS) + 4
     least_log = 0 if beside else 5
     if height - fixed - table - least_log >= least_graph + 1:
         left = height - fixed - table - least_log
         roomy = width >= ROOMY_WIDTH and height >= ROOMY_HEIGHT and left - ELECTIONS >= 2 * LEAST_GRAPH
         elections = ELECTIONS if roomy else 0
         left -= elections
-        grown = max(0, left - 18) // 3
+        grown = max(0, (left - 18) // 3, min(scenarios - TABLE_ROWS, left - GOOD_GRAPH))
+        if not beside:
+            extra = max(0, min(grown, scenarios - TABLE_ROWS))
+            table, left, grown = table + extra, left - extra, grown - extra
         graphs = left - grown
         log = table + grown if beside else least_log + grown
         count = 2 if beside or graphs >= 2 * (least_graph + 2) else 1
@@ -128,31 +134,44 @@ def plan(width: int, height: int, nodes: int, scenarios: int) -> Plan:
     )  # fmt: skip
 
 
-def watch_plan(width: int, height: int, nodes: int) -> Plan:
-    """The plan where the cluster is only watched: one graph, the last elections, and the log in place of the table."""
+def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
+    """The plan of `watch`: the member table in the place of the cards, up to four graphs, elections and the log.
+
+    ``members`` is 0 while the health is unknown, as in the recordings of earlier releases: the cards stay then.
+    """
     made = plan(width, height, nodes, 0)
-    left = height - made.header - made.cards - made.timeline - made.keys
-    if not made.cards or left < LEAST_GRAPH + LEAST_LOG:
-        return made
-    framed = 2 if made.framed else 0
-    elections = ELECTIONS if left >= LEAST_GRAPH + framed + ELECTIONS + 2 * LEAST_LOG else 0
-    graphs = max(LEAST_GRAPH + framed, (left - elections) // 2)
-    log = left - elections - graphs
-    if log < LEAST_LOG:
-        graphs, log = 0, left - elections
+    if not made.cards:
+        return replace(made, running=0, last_event=min(made.running, 1))
+    left = height - made.header - made.keys - 1
+    cards = min(members + 3, left) if members else made.cards
+    timeline = made.timeline - 1 if cards + made.timeline - 1 <= left else 0
+    left += 1 - cards - timeline
+    graph, columns = LEAST_GRAPH + 2, 2 if width >= TWO_GRAPHS_WIDTH else 1
+    rows = 2 if left >= 2 * graph + LEAST_LOG else 1 if left > graph else 0
+    elections = ELECTIONS if left >= rows * (graph + 1) + ELECTIONS + LEAST_LOG else 0
+    left -= elections
+    log = max(LEAST_LOG, left // 4 if rows else left) if left >= rows * graph + LEAST_LOG else 0
     return replace(
         made,
-        graphs=graphs,
-        graph_count=min(graphs, 1),
-        graphs_beside=False,
+        cards=cards,
+        timeline=timeline,
+        graphs=left - (log or 1) if rows else 0,
+        graph_count=rows * columns,
+        graphs_beside=columns > 1,
         table=0,
         running=0,
         log=log,
         log_beside=False,
-        last_event=0,
+        last_event=int(not log),
         elections=elections,
         histogram=False,
     )
+
+
+def with_table(made: Plan) -> Plan:
+    """The plan of a small screen with the scenario table in the place of the graphs."""
+    rows = made.graphs + made.running + made.last_event
+    return replace(made, graphs=0, graph_count=0, table=rows, running=0, last_event=0)
 
 
 def with_reads(made: Plan) -> Plan:

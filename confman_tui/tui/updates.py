@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.clients.node_names import short_names
 from confman_tui.history.write_verdict import BrokenKey
 from confman_tui.results.headline import headline
 from confman_tui.results.late_phantoms import result_with_late
@@ -42,6 +41,7 @@ from confman_tui.session.events import (
     WritesAcknowledged,
 )
 from confman_tui.tui.log import describe, election_line
+from confman_tui.tui.node_names import display_names
 from confman_tui.tui.rows import DRILL, RowStatus
 from confman_tui.tui.state import UiState
 
@@ -90,12 +90,13 @@ def apply(state: UiState, event: Event, now: float) -> bool:
                 node: notice for node, notice in state.ended_by_itself.items() if answered.get(node, 0.0) <= notice.at
             }
         if tuple(state.names) != (nodes := tuple(view.node for view in event.view.nodes)):
-            state.names = short_names(nodes)
+            state.names = display_names(nodes, state.health)
         return event.news
     if isinstance(event, HealthChanged):
-        state.health = event.health
-        if not event.news:
+        known, state.health = state.health, event.health
+        if known is not None and not event.news:
             return False
+        state.names = display_names([one.endpoint for one in event.health.members if one.endpoint], event.health)
     if isinstance(event, WritesAcknowledged):
         _acknowledged(state, event)
         return False
@@ -132,7 +133,7 @@ def _change(state: UiState, event: Event) -> None:
             _change_phase(state, event)
         case ConfigurationChanged():
             state.config = event
-            state.names = short_names(event.nodes)
+            state.names = display_names(event.nodes, state.health)
             if state.view is None or tuple(node.node for node in state.view.nodes) != event.nodes:
                 state.view = None
         case NoticeGiven(node=node) if node:

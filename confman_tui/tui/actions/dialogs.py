@@ -8,6 +8,7 @@ from confman_tui.settings import Settings
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.help import HelpDialog
+from confman_tui.tui.screens.members import MembersDialog
 from confman_tui.tui.screens.overrides import OverridesDialog
 from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
@@ -48,6 +49,10 @@ class DialogActions(BaseApp):
         """Open the drill's rounds and verdict, unless a dialog is open."""
         if self.screen is self.dashboard:
             self.push_screen(RoundsDialog(self.state, self.renderer))
+
+    def action_members(self) -> None:
+        """Open the members and their health."""
+        self.push_screen(MembersDialog(self.state, self.renderer))
 
     def action_details(self) -> None:
         """Open the figures of the chosen row."""

@@ -7,6 +7,7 @@ from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.graphs import (
     TimePlot,
 )
+from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
@@ -18,7 +19,7 @@ _MOST_NODES = 5
 class HealthPlot(TimePlot):
     """A line per node: each second's slowest answer to a poll, in milliseconds on a logarithmic axis."""
 
-    TITLE = "nodes' health answers · ms, log, slowest a second"
+    TITLE = "health check latency · ms, log"
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         """The graph to draw; None when no node answered in this period."""
@@ -30,6 +31,6 @@ class HealthPlot(TimePlot):
                 x = at + 0.5 - axis.start
                 points += [None] if points and points[-1] and x - points[-1][0] > 1.6 else []
                 points.append((x, seconds * 1000))
-            role, sign = ("good", "★ ") if node == leader else (("text", "dim")[place % 2], "")
+            role, sign = member_role(place), "★ " * (node == leader)
             lines.append(Line(role, sign + name_of(node, self.names), points))
         return self._in_milliseconds(lines, axis, history, width, height)

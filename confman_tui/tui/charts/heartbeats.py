@@ -8,13 +8,13 @@ from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.results.graphs.model import Line, Point
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.graphs import TimePlot
+from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
 
 _LEAST_MS = 5.0
 """The finest class of the metrics; faster ones are drawn at this height."""
-_FLUSH_ROLES = ("p50", "p95", "max", "bar", "dim")
 
 
 class HeartbeatPlot(TimePlot):
@@ -29,8 +29,8 @@ class HeartbeatPlot(TimePlot):
         }
         beats = [point for spans in found.values() for point in _levels(spans, "heartbeats", axis)]
         flushes = [
-            Line(role, f"fsync {name_of(node, self.names)}", _levels(spans, "flushes", axis))
-            for (node, spans), role in zip(found.items(), _FLUSH_ROLES, strict=False)
+            Line(member_role(place), f"fsync {name_of(node, self.names)}", _levels(spans, "flushes", axis))
+            for place, (node, spans) in enumerate(found.items())
         ]
         # the heartbeats last, so that no flush hides them
         return self._in_milliseconds([*flushes, Line("good", "heartbeat round", beats)], axis, history, width, height)

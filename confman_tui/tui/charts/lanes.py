@@ -22,7 +22,7 @@ from confman_tui.tui.history.history import History
 _BLOCKS = " ▁▂▃▄▅▆▇█"
 _MENDING = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
 UNPROBED_GLYPH = "·"
-UNPROBED_TEXT = "\u00a0no\u00a0write\u00a0tried\u00a0"
+UNPROBED_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"
 
 Number = Callable[[str], int]
 """Gives the number of a role."""
@@ -33,6 +33,7 @@ class Lanes:
     """Draws the timeline; remembers the scale of the writes between pictures."""
 
     scale: LinearScale = field(default_factory=LinearScale)
+    writes: bool = True
     _view: object = None
 
     def forget(self) -> None:
@@ -59,7 +60,8 @@ class Lanes:
         labels = label_width(names, width)
         grid = Grid.of(axis, max(width - labels, 1))
         lines = [(fit_label(names.get(node, node), labels), *_node_lane(grid, history, node)) for node in history.nodes]
-        lines.append((fit_label("writes", labels), *self._writes_lane(grid, axis, history)))
+        if self.writes:
+            lines.append((fit_label("writes", labels), *self._writes_lane(grid, axis, history)))
         if reads and history.reads.any:
             lines.append((fit_label("reads", labels), *reads_lane(grid, history.reads)))
         lines.append((fit_label("term", labels), *_term_line(grid, history, names)))

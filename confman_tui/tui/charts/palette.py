@@ -95,6 +95,11 @@ def term_role(term: int | None) -> str:
     return "term -" if term is None else f"term {term % len(_TERMS_DARK)}"
 
 
+def member_role(place: int) -> str:
+    """The role of a member's line, by its place in the member table."""
+    return f"member-{place % 5}"
+
+
 def role_colors(dark: bool = True) -> dict[str, str]:
     """The colours of the graphs' parts by role, as ``#rrggbb``, for dark and light backgrounds."""
     if dark:
@@ -111,6 +116,9 @@ def role_colors(dark: bool = True) -> dict[str, str]:
             "p99.9": "#6d49f4",
             "max": "#b34a90",
             "bar": "#8fa3bd",
+            **dict(
+                zip(map(member_role, range(5)), ("#5fa9ea", "#e3d0fb", "#b34a90", "#93dcc8", "#6d49f4"), strict=True)
+            ),
             "before": "#7b8494",
             "after": "#56b4e9",
             "refused": "#ff6b3d",
@@ -136,6 +144,7 @@ def role_colors(dark: bool = True) -> dict[str, str]:
         "p99.9": "#210361",
         "max": "#d05aa6",
         "bar": "#5b708c",
+        **dict(zip(map(member_role, range(5)), ("#067ff6", "#122f3c", "#d05aa6", "#3d9c83", "#540efe"), strict=True)),
         "before": "#828a97",
         "after": "#0076bd",
         "refused": "#9c2a00",

@@ -17,6 +17,7 @@ from confman_tui.results.roles import MOST_KEPT
 from confman_tui.results.track import Track
 from confman_tui.session import events
 from confman_tui.tui.history.acks import AckStore
+from confman_tui.tui.history.health import HealthStore
 from confman_tui.tui.history.moments import WARMUP, Moment, ScenarioSpan
 from confman_tui.tui.history.reads import ReadStore
 from confman_tui.tui.history.samples import SampleStore, SecondsBucket, merge_buckets
@@ -54,6 +55,7 @@ class History:
         """What the nodes report of themselves."""
         self.streaming = (False, False)
         """Whether the latest run has watchers, and whether it has leases."""
+        self.assessments = HealthStore()
         self._health: dict[str, _Health] = {}
         self._scenarios: deque[ScenarioSpan] = deque(maxlen=MOST_KEPT)
 
@@ -65,6 +67,8 @@ class History:
                 self.nodes = event.nodes
             case events.ClusterChanged(view):
                 self._viewed(view)
+            case events.HealthChanged(health):
+                self.assessments.add(health)
             case events.FactObserved(fact):
                 self._note_start(fact.at)
             case events.SampleRecorded(scenario, sample):
@@ -89,7 +93,7 @@ class History:
     def copy(self) -> History:
         """An independent copy, for a held view."""
         kept = copy(self)
-        for name in ("account", "_samples", "_acks", "reads", "metrics", "_scenarios"):
+        for name in ("account", "_samples", "_acks", "reads", "metrics", "assessments", "_scenarios"):
             setattr(kept, name, getattr(self, name).copy())
         kept._health = {node: replace(health, done=health.done.copy()) for node, health in self._health.items()}
         return kept

@@ -35,6 +35,7 @@ class Circumstances:
     held: bool = False
     other_graph: bool = False
     """Whether there is a graph that is not shown, and could be."""
+    table_is_a_page: bool = False
     graphs_shown: bool = True
     log_shown: bool = True
     live: bool = True
@@ -75,9 +76,11 @@ def why_not(action: str, now: Circumstances) -> str | None:
         case "series" if state.series is None:
             return "No series has been run yet; u with several users or payloads, or n, makes one."
         case "graphs" if not now.other_graph:
-            return "Both graphs are shown." if now.graphs_shown else "The screen is too small for graphs."
+            return "All graphs are shown." if now.graphs_shown else "The screen is too small for graphs."
         case "percentiles" if state.watched is not None or not now.graphs_shown:
             return "There is no graph of request latency here."
+        case "members" if state.health is None:
+            return "The cluster's health is not known yet."
         case "forward" if now.live:
             return f"This is the present; {shown_key('back', state.keys)} goes back in time."
         case "copy" if not now.log_shown:

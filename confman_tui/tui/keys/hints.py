@@ -26,6 +26,8 @@ def label(action: Action, now: Circumstances) -> str:
         return action.label if now.log_shown else "events"
     if action.id == "history" and now.state.last is not None:
         return "runs, report, compare"
+    if action.id == "graphs" and now.table_is_a_page:
+        return "graph/table"
     if action.id == "hold":
         return "resume" if now.held else action.label
     return action.label

@@ -11,7 +11,7 @@ STEP_S = 5.0
 """Step of an arrow key, in seconds of the recording."""
 _LOOKING = (
     *("details", "rounds", "series", "graphs", "zoom_in", "zoom_out", "filter", "copy", "picture", "theme"),
-    *("percentiles", "palette", "help"),
+    *("percentiles", "members", "palette", "help"),
 )
 """Actions that a replay shares with the live screen; none of them sends a command to the session."""
 

@@ -15,22 +15,24 @@ from textual.message import Message
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.vitals import VITALS
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
-from confman_tui.tui.layout import Plan, plan, watch_plan, with_metrics, with_reads, with_thresholds
+from confman_tui.tui.layout import Plan, plan, watch_plan, with_metrics, with_reads, with_table, with_thresholds
 from confman_tui.tui.rows import Row
 from confman_tui.tui.state import UiState
 from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets import offline
 from confman_tui.tui.widgets.cards import NodeCards
 from confman_tui.tui.widgets.elections_pane import ElectionsPane
-from confman_tui.tui.widgets.graph import HeartbeatGraph, LatencyGraph, ThroughputGraph, TimeGraph
+from confman_tui.tui.widgets.graph import HeartbeatGraph, LatencyGraph, ThroughputGraph, TimeGraph, VitalGraph
 from confman_tui.tui.widgets.header import Header
 from confman_tui.tui.widgets.keybar import KeyBar
 from confman_tui.tui.widgets.last_run import LastRun
 from confman_tui.tui.widgets.live_histogram import LiveHistogram
 from confman_tui.tui.widgets.log_pane import EventLogPane, LastEvent
+from confman_tui.tui.widgets.members_pane import MembersPane
 from confman_tui.tui.widgets.running_row import RunningRow, row_shown
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
 from confman_tui.tui.widgets.stream_graphs import LeaseGraph, WatchGraph
@@ -67,7 +69,11 @@ class Dashboard(ScreenUnderDialogs[None]):
     """Header, cards, timeline, graphs, table, log and keys."""
 
     AUTO_FOCUS = ""
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("escape", "app.present", "Back to live", show=False)]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("escape", "app.present", "Back to live", show=False),
+        Binding("up", "move(-1)", "Row up", show=False),
+        Binding("down", "move(1)", "Row down", show=False),
+    ]
 
     class LayoutChanged(Message):
         """The plan changed, or a dialog closed: panes need the current frame."""
@@ -78,7 +84,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._watches = state.watched is not None
         self.header = Header(id="header")
         self.cards = NodeCards(id="cards")
-        self.timeline = ClusterTimeline(window, id="timeline")
+        self.timeline = ClusterTimeline(window, writes=not self._watches, id="timeline")
+        self.members = MembersPane(id="members")
         self.threshold_row = ThresholdRow(id="thresholds")
         self.last_run = LastRun(id="last-run")
         empty, more = f"{start_keys} start a scenario", what_can_be_run(state)
@@ -100,9 +107,12 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.keys = KeyBar(id="keys")
         self.histogram = LiveHistogram(renderer, empty_text="no request yet", id="histogram")
         self.elections = ElectionsPane(id="elections")
-        self._graphs = Container(
-            self.throughput, self.latency, self.heartbeats, *self._stream_graphs, self.histogram, id="graphs"
-        )
+        self.vitals = tuple(VitalGraph(renderer, vital) for vital in VITALS) if self._watches else ()
+        self._reported: tuple[VitalGraph, ...] = ()
+        """Those for which the cluster has reported values."""
+        self._member_rows = 0
+        self._time_graphs = (*self.vitals, self.throughput, self.latency, self.heartbeats, *self._stream_graphs)
+        self._graphs = Container(*self._time_graphs, self.histogram, id="graphs")
         self._bottom = Container(self.table, self.log_pane, id="bottom")
         self.plan: Plan | None = None
         self._shown_nodes: tuple[str, ...] = ()
@@ -121,17 +131,12 @@ class Dashboard(ScreenUnderDialogs[None]):
         """Whether the line about the last run is shown."""
         self._shape: object = None
         """What the present plan was made for, beside the screen's size."""
-        self._time_graphs: tuple[TimeGraph, ...] = (
-            self.throughput,
-            self.latency,
-            self.heartbeats,
-            *self._stream_graphs,
-        )
 
     def compose(self) -> ComposeResult:
         yield self.header
         yield self.last_run
         yield self.cards
+        yield self.members
         yield self.timeline
         yield self.threshold_row
         yield self._graphs
@@ -165,15 +170,22 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     @property
     def _choices(self) -> tuple[tuple[TimeGraph, ...], ...]:
-        """The graphs that can be shown at the same time."""
-        both = self.plan is not None and self.plan.graph_count == 2
-        extra = (self.heartbeats,) if self._metrics else ()
+        """The pages of graphs. On a screen without room for both, the last page is the scenario table instead."""
+        count = self.plan.graph_count if self.plan is not None else 0
+        others = (self.latency, self.heartbeats) if self._metrics else (self.latency,)
         if self._watches:
-            return tuple((graph,) for graph in (self.latency, *extra))
-        streams = compress(self._stream_graphs, self._streaming)
-        if both:
-            return tuple((self.throughput, graph) for graph in (*streams, self.latency, *extra))
-        return tuple((graph,) for graph in (*streams, self.throughput, self.latency, *extra))
+            graphs, size = (*self._reported, *others), max(count, 1)
+            return tuple(graphs[first : first + size] for first in range(0, len(graphs), size))
+        streams = tuple(compress(self._stream_graphs, self._streaming))
+        pages: list[tuple[TimeGraph, ...]] = [(self.throughput, graph) for graph in (*streams, *others)]
+        if count < 2:
+            pages = [(graph,) for graph in (*streams, self.throughput, *others)]
+        return (*pages, ()) if self.table_is_a_page else tuple(pages)
+
+    @property
+    def table_is_a_page(self) -> bool:
+        """Whether the scenario table takes turns with the graphs."""
+        return self.plan is not None and self.plan.graph_count > 0 and not self.plan.table and not self._watches
 
     def selected(self, state: UiState) -> Row | None:
         """The row whose details `enter` opens: the one under the table's cursor or, on a small screen, the one
@@ -186,6 +198,11 @@ class Dashboard(ScreenUnderDialogs[None]):
         """Show another graph, in the place of the only one or of the one to the right."""
         self._chosen = (self._chosen + 1) % len(self._choices)
         self.place(force=True)
+
+    def action_move(self, rows: int) -> None:
+        """The arrows move through the scenario table, unless the pane with the focus uses them."""
+        if self.table.display:
+            self.table.action_move(rows)
 
     def toggle_percentiles(self) -> None:
         """Show more or fewer lines in the latency graph, and bring that graph to the front."""
@@ -200,7 +217,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         width, height = width or size.width, height or size.height
         wanted = plan(width, height, len(self._shown_nodes), self._scenarios)
         if self._watches:
-            wanted = watch_plan(width, height, len(self._shown_nodes))
+            wanted = watch_plan(width, height, len(self._shown_nodes), self._member_rows)
         if self._drills:
             larger = plan(width, height, len(self._shown_nodes), self._scenarios + 1)
             # without room for another row, the drill's replaces the last one
@@ -209,7 +226,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             wanted = with_reads(wanted)
         if self._thresholds:
             wanted = with_thresholds(wanted)
-        if self._metrics:
+        if self._metrics and not self._watches:
             wanted = with_metrics(wanted, width)
         if wanted == self.plan and not force and self._placed_width == width:
             return
@@ -221,10 +238,13 @@ class Dashboard(ScreenUnderDialogs[None]):
     _placed_width = 0
 
     def _apply(self, wanted: Plan, width: int) -> None:
-        away = self._away
+        away, chosen = self._away, self._choices[self._chosen % len(self._choices)]
+        if not chosen:
+            wanted = with_table(wanted)
         rows = {
             self.header: wanted.header,
-            self.cards: wanted.cards,
+            self.cards: 0 if self._member_rows else wanted.cards,
+            self.members: wanted.cards if self._member_rows else 0,
             self.timeline: wanted.timeline,
             self.elections: wanted.elections,
             self.running_row: wanted.running,
@@ -244,15 +264,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         # on a small screen the running row shows it
         self.last_run.display = self._run_is_over and self._graphs.display and wanted.table > 0
         self._graphs.styles.height = wanted.graphs - self.last_run.display
-        self._graphs.set_class(wanted.graphs_beside, "beside")
-        choices = self._choices
-        chosen = choices[self._chosen % len(choices)]
-        for time_graph in self._time_graphs:
-            time_graph.display = time_graph in chosen
-        self.histogram.display = wanted.histogram
+        self._place_graphs(wanted, chosen)
         self.elections.display = wanted.elections > 0 and not away
-        for graph in (*self._time_graphs, self.histogram):
-            graph.set_class(wanted.framed, "framed")
         beside = wanted.log_beside
         self._bottom.display = (wanted.table > 0 or wanted.log > 0) and not away
         self._bottom.styles.height = max(wanted.table, wanted.log) if beside else wanted.table + wanted.log
@@ -275,12 +288,26 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.running_row.display = wanted.running > 0 and not away
         self.offline.display = away
 
+    def _place_graphs(self, wanted: Plan, chosen: tuple[TimeGraph, ...]) -> None:
+        self._graphs.set_class(wanted.graphs_beside, "beside")
+        self._graphs.set_class(len(chosen) > 2, "grid")
+        for time_graph in self._time_graphs:
+            time_graph.display = time_graph in chosen
+            time_graph.set_class(len(chosen) == 3 and time_graph is chosen[0], "whole-row")
+        self.histogram.display = wanted.histogram
+        for graph in (*self._time_graphs, self.histogram):
+            # only its title tells one graph of a watch from the others
+            graph.set_class(wanted.framed or self._watches, "framed")
+
     def show(self, frame: Frame, live: Frame, offered: tuple[KeyHint, ...]) -> None:
         """Pass ``frame`` to every visible text pane. While the view is held, only the header shows ``live``."""
         nodes, away = live.history.nodes, offline.stands(frame.state)
         drills, run_is_over = frame.state.drill_row.started is not None, frame.state.last is not None
         wanted, reads, metrics = bool(frame.state.thresholds), live.history.reads.any, live.history.metrics.any
-        shape = (nodes, away, drills, run_is_over, wanted, reads, metrics)
+        if self._watches and (health := frame.state.health) is not None:
+            self._member_rows = len(health.members)
+            self._reported = tuple(one for one in self.vitals if one in self._reported or one.vital.reported(health))
+        shape = (nodes, away, drills, run_is_over, wanted, reads, metrics, self._member_rows, self._reported)
         if frame.history.streaming != self._streaming:  # show their graph without a key press
             self._streaming, self._chosen, self._shape = frame.history.streaming, 0, None
         if shape != self._shape:
@@ -293,6 +320,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.keys.show(offered)
         if self.cards.display:
             self.cards.show(frame, nodes, self.plan.card_style)
+        if self.members.display:
+            self.members.show(frame)
         if self.elections.display:
             self.elections.show(frame)
         if self._bottom.display:

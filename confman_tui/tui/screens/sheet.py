@@ -83,8 +83,7 @@ def said(*sentences: tuple[str, Tone], title: str = "") -> Table:
 
 def lines_of(table: Table, width: int, look: Look) -> Iterator[Content]:
     """A table in this many cells. Values of pairs and notes take several lines where they need them."""
-    colours = {"good": look.good, "bad": f"bold {look.alarm}", "warn": look.warn, "plain": look.text}
-    styles = chain((colours[tone] for tone in table.tones), repeat(look.text))
+    styles = chain(map(look.tone, table.tones), repeat(look.text))
     if table and table.title:
         yield Content.assemble((clean(table.title), f"bold {look.accent}"))
     if table.heading:

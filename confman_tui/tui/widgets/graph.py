@@ -17,6 +17,7 @@ from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.charts.sizing import LegendItem, legend_of, spec_of
 from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.charts.strips import Row
+from confman_tui.tui.charts.vitals import Vital, VitalPlot
 from confman_tui.tui.history.history import History
 from confman_tui.tui.widgets.graph_base import PictureWidget, TitlePart
 
@@ -201,9 +202,25 @@ class LatencyGraph(TimeGraph):
 class HeartbeatGraph(TimeGraph):
     """The leader's slowest heartbeat rounds and all nodes' slowest flushes, where nodes have metrics."""
 
-    TITLE = "slowest heartbeat round and flush · ms, log"
+    TITLE = "slowest heartbeat and WAL fsync · ms, log"
     PLOT = HeartbeatPlot
     MERGED = "worst"
+
+
+class VitalGraph(TimeGraph):
+    """One of the cluster's health metrics."""
+
+    PLOT = VitalPlot
+    MERGED = "max"
+
+    def __init__(self, renderer: ChartRenderer, vital: Vital) -> None:
+        super().__init__(renderer, empty_text=vital.empty_text)
+        self.vital = vital
+        self.plot = VitalPlot(vital)
+
+    @property
+    def title(self) -> str:
+        return self.vital.title + super().title
 
 
 class ResultGraph(Graph):

@@ -7,6 +7,8 @@ from collections.abc import Sequence
 
 from textual.content import Content
 
+from confman_tui.cluster.health.model import ClusterHealth, Health, Problem
+from confman_tui.results.tables.health_tables import HEALTH_TONES, tolerance_text
 from confman_tui.tui import status
 from confman_tui.tui.colours import Look
 from confman_tui.tui.frame import Frame
@@ -24,7 +26,8 @@ class Header(FrameLines):
         if frame.replay is not None:
             name = status.replay(frame.replay, look)
         own = status.generator(frame, look) if state.watched is None else []
-        first = line(width, [name, *status.cluster(state, look), *status.watch(state, look)], own)
+        health = _health(state.health, look)
+        first = line(width, [name, *health, *status.cluster(state, look), *status.watch(state, look)], own)
         right = status.activity(frame, look, width)
         if frame.held is not None:
             behind = "1 event" if frame.held == 1 else f"{frame.held} events"
@@ -33,7 +36,28 @@ class Header(FrameLines):
         left = [status.writes(frame, look), status.leadership(state, look)]
         if state.watched is not None:
             left, right = [status.led(state.watched, frame, look)], [status.elections(state.watched, look)]
+        if state.health is not None and (blocked := _blocked(state.health, look)) is not None:
+            left = [blocked, status.leadership(state, look)]
         if height == 1 and frame.replay is not None:
             left = [name, *left]
         second = line(width, left, right)
         return (first, second) if height > 1 else (second,)
+
+
+def _health(health: ClusterHealth | None, look: Look) -> list[Part]:
+    """The cluster's state, and how many more failures it tolerates."""
+    if health is None:
+        return []
+    glyph = {Health.HEALTHY: "●", Health.DEGRADED: "▲", Health.UNAVAILABLE: "✕"}[health.state]
+    word, style = f"{glyph} {health.state}", look.tone(HEALTH_TONES[health.state])
+    if health.state is Health.UNAVAILABLE:
+        return [Part(word, style)]
+    return [Part(f"{word}, {tolerance_text(health)}", style, 0, word, 6)]
+
+
+def _blocked(health: ClusterHealth, look: Look) -> Part | None:
+    """An alarm that blocks writes, which a leader's presence must not hide."""
+    if health.state is not Health.UNAVAILABLE or health.findings[0].kind is not Problem.ALARM:
+        return None
+    alarms = ", ".join(health.alarms)
+    return Part(f" ✕ WRITES BLOCKED: {alarms} alarm ", look.pill(look.alarm), 0, f" ✕ {alarms} ", 4)

@@ -97,7 +97,8 @@ class ScenarioTable(Lines, can_focus=True):
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
-        self.border_title = "scenarios"
+        self._top = 0
+        """The first visible row."""
         self.cursor = 0
         self._followed: str | None = None
         """The running scenario to which the cursor last moved by itself."""
@@ -186,7 +187,26 @@ class ScenarioTable(Lines, can_focus=True):
             key = " " if frame.state.replayed else shown_key("suite", frame.state.keys)
             values = (f" {key}", *(fields.get(column.title, "") for column in columns))
             lines.append(_cells(values, columns, f"bold {look.accent}", look.text, self._gap))
-        return lines
+        return self._scrolled(lines, height)
+
+    def _scrolled(self, lines: list[Content], height: int) -> list[Content]:
+        """The heading and the rows that fit, including the cursor's."""
+        rows, room = len(lines) - 1, max(height - 1, 1)
+        self._top = max(0, self.cursor - room + 1, min(self._top, self.cursor, rows - room))
+        title = "scenarios · latency in ms"
+        title += f" · {self._top + 1}–{self._top + room} of {rows}, ↑ ↓ scroll" if rows > room else ""
+        if title != self.border_title:
+            self.border_title = title
+        self._places = self._places[self._top :]
+        return [lines[0], *lines[1 + self._top :]]
+
+    def on_mouse_scroll_up(self) -> None:
+        """The wheel moves the cursor."""
+        self.action_move(-1)
+
+    def on_mouse_scroll_down(self) -> None:
+        """See `on_mouse_scroll_up`."""
+        self.action_move(1)
 
     def _row(
         self, frame: Frame, row: Row, columns: tuple[Column, ...], look: Look, width: int, *, at_cursor: bool

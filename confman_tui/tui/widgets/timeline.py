@@ -10,7 +10,6 @@ from textual.binding import Binding, BindingType
 from textual.geometry import Size
 from textual.message import Message
 
-from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.states import STATE_WORDS
 from confman_tui.results.account import outage_cause
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, clock_words
@@ -19,7 +18,7 @@ from confman_tui.tui.charts.lanes import Lanes, label_width
 from confman_tui.tui.charts.palette import FAULT_GLYPH, STATE_GLYPHS, term_role
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.moments import Moment
-from confman_tui.tui.node_names import name_of
+from confman_tui.tui.node_names import display_names, name_of
 from confman_tui.tui.numbers import milliseconds, short_seconds
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.graph_base import PictureWidget, TitlePart
@@ -55,11 +54,11 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             self.at = at
             """Seconds since the epoch; None when there is no cursor."""
 
-    def __init__(self, window: TimeWindow, *, id: str | None = None) -> None:
-        """``window`` is shared with the graphs of the dashboard."""
+    def __init__(self, window: TimeWindow, *, writes: bool = True, id: str | None = None) -> None:
+        """``window`` is shared with the graphs of the dashboard. ``writes``: whether writes have a lane."""
         super().__init__(id=id)
         self._window = window
-        self._lanes = Lanes()
+        self._lanes = Lanes(writes=writes)
         self._view: tuple[TimeAxis, History] | None = None
         self._names: dict[str, str] = {}
         self._hover: int | None = None
@@ -68,8 +67,11 @@ class ClusterTimeline(PictureWidget, can_focus=True):
     def show(self, axis: TimeAxis, history: History) -> None:
         """Show this period of the history; to be called twice a second at most."""
         self._view = (axis, history)
-        if set(self._names) != set(history.nodes):
-            self._names = {node: clean(name, 40) for node, name in short_names(history.nodes).items()}
+        names = {
+            node: clean(name, 40) for node, name in display_names(history.nodes, history.assessments.latest).items()
+        }
+        if names != self._names:
+            self._names = names
             self.refresh(layout=True)
         self._draw()
 

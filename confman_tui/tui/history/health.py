@@ -1,0 +1,44 @@
+"""The health assessments behind the graphs of `watch`, with bounded memory."""
+
+from __future__ import annotations
+
+from collections import deque
+from copy import copy
+
+from confman_tui.cluster.health.model import ClusterHealth
+
+RECENT = 900
+"""Assessments kept one by one: about 15 minutes."""
+OLDER, OLDER_EVERY_S = 2880, 30.0
+"""Before those, a day of samples."""
+
+
+class HealthStore:
+    """Takes assessments in order."""
+
+    def __init__(self) -> None:
+        self._recent: deque[ClusterHealth] = deque()
+        self._older: deque[ClusterHealth] = deque(maxlen=OLDER)
+
+    def add(self, health: ClusterHealth) -> None:
+        """Keep the newest assessment."""
+        self._recent.append(health)
+        if len(self._recent) > RECENT:
+            oldest = self._recent.popleft()
+            if not self._older or oldest.at - self._older[-1].at >= OLDER_EVERY_S:
+                self._older.append(oldest)
+
+    @property
+    def latest(self) -> ClusterHealth | None:
+        """None before the first."""
+        return self._recent[-1] if self._recent else None
+
+    def between(self, start: float, end: float) -> list[ClusterHealth]:
+        """Those of this period, in order."""
+        return [health for tier in (self._older, self._recent) for health in tier if start <= health.at <= end]
+
+    def copy(self) -> HealthStore:
+        """An independent copy."""
+        kept = copy(self)
+        kept._recent, kept._older = self._recent.copy(), self._older.copy()
+        return kept
