@@ -300,6 +300,8 @@ class ConfmanApp(
         action = "suite" if name is None else name if name in known else f"{RUN}{name}"
         if action in known:
             await self.run_action(known[action].command)
+        elif "workload" in known:
+            await self.run_action("workload")
 
     async def on_last_event_opened(self) -> None:
         await self.run_action(self.TABLE.by_id["filter"].command)

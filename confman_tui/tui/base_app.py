@@ -101,6 +101,8 @@ class BaseApp(CrashKeepingApp):
     def first_state(self) -> UiState:
         """The state before the first event."""
         catalogue = [replace(scenario, key=self.shown_key(f"{RUN}{scenario.name}")) for scenario in CATALOGUE]
+        if self.options.workload is not None:
+            catalogue.append(replace(self.options.workload, key=self.shown_key("workload")))
         state = initial(catalogue)
         state.keys = self.options.keymap
         state.watched = Watched() if self.options.watches else None

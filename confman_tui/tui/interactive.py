@@ -52,6 +52,7 @@ def run_interactive(resolved: Resolved, make_demo: MakeDemo) -> int:
             remember_theme=themes.remember,
             drill_fault=settings.fault,
             drill_rounds=settings.rounds,
+            workload=settings.workload_scenario,
             sweep_sizes=settings.entries,
             watches=settings.command == WATCH,
             ends_after_s=settings.watch_s,

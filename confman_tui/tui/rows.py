@@ -11,9 +11,10 @@ from confman_tui.load.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.model import ScenarioResult, ThresholdResult
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import ScenarioStarted
-from confman_tui.settings.scenarios import Scenario, Target
+from confman_tui.settings.scenarios import PRESETS, Scenario, Target, custom
 from confman_tui.settings.workload import Workload
 from confman_tui.tui.charts.latency_classes import LatencyClasses
+from confman_tui.tui.text import clean
 
 DRILL = Scenario("e", "drill", 10, 0.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=False)
 """The load of an election drill, shown as a row while the drill is running."""
@@ -116,3 +117,9 @@ class Row:
     def failures(self) -> int:
         """Failed requests of the present or last run."""
         return self.result.outcome.failures if self.result else sum(self.failed.values())
+
+
+def workload_row(started: ScenarioStarted, key: str) -> Row:
+    """A row for a run that has none yet: a preset, or in a replay a workload file, of which only the name is known."""
+    named = custom(replace(DRILL.workload, name=clean(started.name, 40)), started.users, started.duration_s or 0.0)
+    return Row(replace(next((preset for preset in PRESETS if preset.name == started.name), named), key=key))

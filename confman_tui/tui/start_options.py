@@ -9,6 +9,7 @@ from types import MappingProxyType
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import clock
+from confman_tui.settings.scenarios import Scenario
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,6 +32,8 @@ class UiOptions:
     """The number of rounds that it suggests."""
     sweep_sizes: tuple[int, ...] = (100, 1_000, 5_000, 10_000)
     """The numbers of entries that the sweep's dialog suggests."""
+    workload: Scenario | None = None
+    """What ``--workload`` describes."""
     watches: bool = False
     """Whether the cluster is only watched: nothing can be run or done to it."""
     ends_after_s: float | None = None

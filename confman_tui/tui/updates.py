@@ -40,9 +40,10 @@ from confman_tui.session.events import (
     WatchModeChanged,
     WritesAcknowledged,
 )
+from confman_tui.settings.scenarios import WORKLOAD_KEY
 from confman_tui.tui.log import describe, election_line
 from confman_tui.tui.node_names import display_names
-from confman_tui.tui.rows import DRILL, RowStatus
+from confman_tui.tui.rows import DRILL, RowStatus, workload_row
 from confman_tui.tui.state import UiState
 
 MOST_ELECTIONS = 500
@@ -192,8 +193,9 @@ def _change_run(state: UiState, event: Event) -> None:
             state.thresholds = ()
             if name in state.queue:
                 state.queue.remove(name)
-            if (row := state.row(name)) is not None:
-                row.start(event)
+            if (row := state.row(name)) is None:
+                row = state.rows[name] = workload_row(event, state.keys.get("workload", WORKLOAD_KEY).split(",")[0])
+            row.start(event)
         case RunDeferred():
             state.deferred = event
             _mark_queued(state, event.names)

@@ -86,6 +86,7 @@ _TEXTS = {
     "rate": "0.5",
     "reads": "followers",
     "writes": "all",
+    "workload": "ycsb-a",
     "duration": "3s",
     "step": "4s",
     "warmup": "2s",

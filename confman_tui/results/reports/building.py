@@ -33,6 +33,7 @@ from confman_tui.results.tables.drill_table import returns_table, rounds_table
 from confman_tui.results.tables.election_words import elections_table, happened_table
 from confman_tui.results.tables.health_tables import health_headline, members_table, seen_findings_table
 from confman_tui.results.tables.model import NO_TABLE, Table
+from confman_tui.results.tables.operations import operations_table
 from confman_tui.results.tables.series_table import noise_lines, steps_table, value_words, verdict_of
 
 
@@ -98,7 +99,7 @@ def _figures(result: ScenarioResult | None) -> list[Table]:
     outcome = result.outcome
     failed = tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests)
     others = (tables.nodes_table(result), tables.repeats_table(result), tables.spread_table(result))
-    return [tables.latency_table(result), failed, *others]
+    return [operations_table(result), tables.latency_table(result), failed, *others]
 
 
 def _name(data: RunData) -> str:

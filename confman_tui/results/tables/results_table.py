@@ -11,6 +11,7 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.election_words import election_lines
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import WIDTH, Table
+from confman_tui.results.tables.operations import operations_table
 from confman_tui.results.tables.peaks import peak_lines
 from confman_tui.results.tables.return_words import unserved_lines
 from confman_tui.results.tables.run_tables import spread_table
@@ -72,6 +73,7 @@ def _rows(results: Sequence[ScenarioResult]) -> list[tuple[str, ...]]:
                 "-" if result.entries_before < 0 else f"{result.entries_before:,}",
             )
         )
+        rows += [(f"  {kind}", *cells, "") for kind, *cells in operations_table(result).rows]
         if outcome.uncorrected is not None:
             actual = outcome.uncorrected
             latencies = (actual.p50_us, actual.p95_us, actual.p99_us, actual.max_us)

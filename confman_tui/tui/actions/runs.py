@@ -32,6 +32,18 @@ class RunActions(BaseApp):
         """Run all scenarios of the suite."""
         self.action_run(*(scenario.name for scenario in scenarios.suite()))
 
+    def action_workload(self) -> None:
+        """Run the workload of ``--workload``, or a preset that the user chooses."""
+        if self.options.workload is not None:
+            self.action_run(self.options.workload.name)
+            return
+        choices = tuple((f"{preset.name:<12}{preset.workload.mix_text}", preset.name) for preset in scenarios.PRESETS)
+        self.push_screen(ChoiceDialog("run a preset", "--workload FILE runs your own mix.", choices), self._run_chosen)
+
+    def _run_chosen(self, name: str | None) -> None:
+        if name is not None:
+            self.action_run(name)
+
     def action_stop(self) -> None:
         """Stop what runs."""
         self.session.stop()
@@ -79,12 +91,7 @@ class RunActions(BaseApp):
     def action_choose_run(self) -> None:
         """Choose a scenario from a list: what a click on the keys of all scenarios does."""
         choices = [(f"{self.shown_key(f'{RUN}{s.name}')}  {BY_ID[f'{RUN}{s.name}'].help}", s.name) for s in CATALOGUE]
-
-        def on_chosen(name: str | None) -> None:
-            if name is not None:
-                self.action_run(name)
-
-        self.push_screen(ChoiceDialog("run", "", tuple(choices)), on_chosen)
+        self.push_screen(ChoiceDialog("run", "", tuple(choices)), self._run_chosen)
 
     def action_leftovers(self) -> None:
         """Remove the data of earlier runs."""

@@ -52,7 +52,16 @@ def why_not(action: str, now: Circumstances) -> str | None:
         return None if action == "quit" else f"Leaving; {shown_key('quit', state.keys)} quits at once."
     if state.watched is not None and action in CHANGING:
         return "`confman-tui watch` is read-only: start without `watch` to run load or inject faults."
-    if action.startswith(RUN) or action in ("suite", "drill", "sweep", "overrides", "tier", "leftovers", "put_back"):
+    if action.startswith(RUN) or action in (
+        "suite",
+        "workload",
+        "drill",
+        "sweep",
+        "overrides",
+        "tier",
+        "leftovers",
+        "put_back",
+    ):
         return _why_no_load(action, state)
     if action in ("kill", "pause", "isolate", "fault", "revive"):
         return _why_no_fault(action, state)
@@ -118,7 +127,7 @@ def _why_no_load(action: str, state: UiState) -> str | None:
     if state.phase is Phase.OFFLINE:
         again, demo = shown_key("retry", state.keys), shown_key("demo", state.keys)
         return f"There is no cluster; {again} tries again, {demo} starts the demo cluster."
-    if action.startswith(RUN) or action == "suite":
+    if action.startswith(RUN) or action in ("suite", "workload"):
         return None  # while something else goes on, they wait for their turn
     if state.phase in (Phase.STARTING, Phase.FINDING):
         return "Still connecting to the cluster."

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
 
-from confman_tui.settings.scenarios import CATALOGUE, Scenario
+from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_KEY, Scenario
 
 RUN = "run."
 """Prefix of the ids that start one scenario."""
@@ -50,6 +50,9 @@ def _scenario(scenario: Scenario) -> Action:
 
 ACTIONS: tuple[Action, ...] = (
     *(_scenario(scenario) for scenario in CATALOGUE),
+    Action(
+        "workload", WORKLOAD_KEY, "workload", "Run the --workload file or, without one, choose a preset", "Load", 13
+    ),
     Action("suite", "a", "all", "Run the default scenarios in turn", "Load", 2),
     Action("stop", "s", "stop", "Stop the run, waiting for requests in flight", "Load", 0),
     Action("rate_down", "less_than_sign", "rate", "Lower the rate of the running open loop by 10 %", "Load", 2),

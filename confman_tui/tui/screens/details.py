@@ -24,6 +24,7 @@ from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.election_words import happened_table
 from confman_tui.results.tables.findings import findings_table
 from confman_tui.results.tables.model import Table
+from confman_tui.results.tables.operations import live_operations_table, operations_table
 from confman_tui.results.tables.sentences import bound_line, comparison_line
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card
@@ -78,9 +79,17 @@ class DetailsDialog(Sheet):
             generator = tables.generator_table(used.use(), name, "Generator, last second")
             generator = replace(generator, heading=(), rows=[one[:2] for one in generator.rows])
             failed = tables.failures_table(row.failed, row.error_texts, row.requests)
-            return [_so_far(row), thresholds, generator], [failed, tables.shares_table(row.per_node, name)]
+            operations = live_operations_table(
+                row.sample if row.scenario.workload.keys or row.scenario.workload.name else None
+            )
+            return [_so_far(row), operations, thresholds, generator], [failed, tables.shares_table(row.per_node, name)]
         outcome = result.outcome
-        left: list[Block] = [tables.run_table(result), thresholds, tables.latency_table(result)]
+        left: list[Block] = [
+            operations_table(result),
+            tables.run_table(result),
+            thresholds,
+            tables.latency_table(result),
+        ]
         left += [tables.opening_table(result), tables.spread_table(result)]
         left += [said((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]
         return left, [
