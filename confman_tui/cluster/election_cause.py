@@ -85,7 +85,7 @@ class Evidence:
 
     old_leader: str
     nodes: int
-    """The cluster's number of nodes."""
+    """The cluster's number of voters."""
     leading_since: float
     """When the old leader was first seen to lead."""
     lost: float
@@ -150,7 +150,7 @@ def judge(known: Evidence) -> Judgement:
     own = silences.get(known.old_leader)
     if own is None:
         return _unknown("the old leader was not polled before the election")
-    if own.refused:
+    if own.refused or _ended_before(known):
         return Judgement(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
     if own.gone and not _others_answered(known, own):
         silent = f"the old leader {_silence_words(known, own)}"
@@ -172,11 +172,24 @@ def judge(known: Evidence) -> Judgement:
     return Judgement(ElectionCause.SPURIOUS, answers + words * bool(missing))
 
 
+def _ended_before(known: Evidence) -> bool:
+    """Whether the old leader's process ended before the new term, however short the election timeout is."""
+    return any(
+        poll.node == known.old_leader and poll.kind is PollKind.REFUSED and known.lost <= poll.sent < known.stood
+        for poll in known.answers.polls
+    )
+
+
 def _doubt(known: Evidence) -> str:
     """What other than a late message may have caused the replacement of a live leader, in words; empty if nothing is
     known."""
     if known.stood - known.lost > LONG_LOST_S:
         return f"had stepped down for {known.stood - known.lost:.1f} s"
+    if known.joined is None and any(
+        poll.node == known.old_leader and poll.kind is not PollKind.ANSWER and poll.answered >= known.lost
+        for poll in known.answers.polls
+    ):
+        return "stopped responding as it was replaced"
     if known.joined is None:
         return "did not follow its successor: it was cut off from the others"
     if known.joined - known.led > CUT_OFF_S:

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Sequence
 from dataclasses import replace
 
-from confman_tui.cluster.attribution import SLACK_S, FaultHistory
+from confman_tui.cluster.attribution import SLACK_S, InjectedFaults
 from confman_tui.cluster.downtime.gaps import SETTLE_S, WriteStream
 from confman_tui.cluster.election_cause import AnswerLog
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.elections import Election
 from confman_tui.cluster.open_election import OpenElection, Step
 from confman_tui.cluster.recovery import MOST_SPAN_S, back_at, rate_before
 from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, Fact, FactKind, Poll
@@ -40,16 +39,20 @@ class ElectionMeter:
     its recovery is known.
     """
 
-    def __init__(self, nodes: Sequence[str], writes: WriteStream, timeout_s: float = 0.0) -> None:
+    def __init__(
+        self, faults: InjectedFaults, writes: WriteStream, timeout_s: float = 0.0, *, transfers: bool = False
+    ) -> None:
         """
         Args:
-            nodes: the configured nodes.
+            faults: what this program did to the nodes.
             writes: the stream of writes, drained before each `tick`.
             timeout_s: the system's longest election timeout.
+            transfers: whether the system's leaders can hand over.
         """
         self._writes = writes
-        self._nodes = len(nodes)
-        self._causes = FaultHistory(len(nodes))
+        self._view: ClusterView | None = None
+        self._causes = faults
+        self._transfers = transfers
         self._answers = AnswerLog(timeout_s)
         self._leading_since = 0.0
         self._term: int | None = None
@@ -64,14 +67,6 @@ class ElectionMeter:
     def under_way(self) -> bool:
         """Whether an election is in progress: the leader is lost, and the cluster has not recovered yet."""
         return self._open is not None and self._open.ended is None
-
-    def fault(self, fault: Fault) -> None:
-        """This program caused or ended a fault."""
-        self._causes.add(fault)
-        opened = self._open
-        # The fault may be reported only after its effect was seen.
-        if opened is not None and opened.fault is None and opened.ended is None:
-            self._explain(opened)
 
     def load_changed(self, at: float) -> None:
         """Writers start, stop or change in number: throughput before and after can't be compared."""
@@ -102,6 +97,10 @@ class ElectionMeter:
     def viewed(self, view: ClusterView) -> None:
         """The view after a poll. While a node is isolated, which answers but agrees with no other, the view shows the
         agreement of the others."""
+        self._view, opened = view, self._open
+        # A fault may be confirmed only after the leader was lost.
+        if opened is not None and opened.fault is None and opened.ended is None:
+            self._explain(opened)
         isolated = self._causes.isolated
         if not isolated:
             return
@@ -153,7 +152,9 @@ class ElectionMeter:
 
     def _figures(self, opened: OpenElection) -> Election:
         figures = opened.figures(self._writes, self._reads)
-        return opened.judged(figures, self._nodes, self._answers, self._causes.suspect(opened.lost.at))
+        voters = [] if self._view is None else [member.label for member in self._view.membership.voters]
+        suspect = self._causes.suspect(opened.lost.at)
+        return opened.judged(figures, voters, self._answers, suspect, transfers=self._transfers)
 
     # How an election goes
 
@@ -175,7 +176,7 @@ class ElectionMeter:
         return ended
 
     def _explain(self, opened: OpenElection) -> None:
-        opened.fault = self._causes.take(opened.old_leader, opened.lost.at)
+        opened.fault = self._causes.blame(opened.old_leader, opened.lost.at)
         if opened.fault is not None and opened.fault.command is None:
             # a command takes effect at some later time, so the leader's last sign of life stays the origin
             opened.origin = opened.fault.at

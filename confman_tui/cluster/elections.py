@@ -16,7 +16,7 @@ class Fault:
     kind: FaultKind
     node: str
     at: float
-    """When the signal was sent, the link cut, or the command started."""
+    """When the signal was sent, the link cut, or the command started; in `FaultCaused`, when its effect was seen."""
     by: str = "you"
     """Who asked for it: ``you`` (a key), ``drill``, ``schedule`` (``--faults``), ``exit``."""
     amount: float | None = None
@@ -67,6 +67,8 @@ class ElectionCause(StrEnum):
     SPURIOUS = "spurious"
     """No fault: the old leader was alive and answering while another was elected. A heartbeat was late or lost."""
     UNKNOWN = "unknown"
+    TRANSFER = "transfer"
+    """The old leader handed over, because someone else asked it to or stopped it gracefully."""
 
     @property
     def words(self) -> str:
@@ -132,6 +134,8 @@ class Election:
     """None: nobody was elected (yet), or it was kept by a version that did not judge it."""
     evidence: str = ""
     """What speaks for the cause, in words."""
+    transfer: bool = False
+    """Whether the old leader handed over, whoever caused that."""
 
     @property
     def stalled(self) -> bool:

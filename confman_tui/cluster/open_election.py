@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.election_cause import GONE_S, AnswerLog, Answers, Evidence, judge
 from confman_tui.cluster.elections import Election, ElectionCause, Fault
 from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.transfer import transfer_evidence
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,39 +116,50 @@ class OpenElection:
             reads_failed=reads_failed,
         )
 
-    def judged(self, figures: Election, nodes: int, log: AnswerLog, suspect: str) -> Election:
+    def judged(
+        self, figures: Election, voters: Collection[str], log: AnswerLog, suspect: str, *, transfers: bool
+    ) -> Election:
         """Its figures with its cause, if a leader was elected or an injected fault is known.
 
         Args:
             figures: see `figures`.
-            nodes: the cluster's number of nodes.
+            voters: the labels of the cluster's voters.
             log: the last answers.
             suspect: see `Evidence.suspect`.
+            transfers: whether the system's leaders can hand over.
         """
         if figures.stalled:
             return figures
-        fault = self.fault
+        fault, known = self.fault, self._evidence(voters, log, suspect)
+        handover = transfer_evidence(known, figures) if transfers and known is not None else ""
         if fault is not None:
-            of = "the old leader" if fault.node == self.old_leader else "another node, which left no majority"
-            return replace(figures, cause=ElectionCause.INJECTED, evidence=f"{fault.kind} of {of}")
+            of = "the old leader" if fault.node == self.old_leader else "another node, which left no quorum"
+            evidence = f"{fault.kind} of {of}" + ", which handed over" * bool(handover)
+            return replace(figures, cause=ElectionCause.INJECTED, evidence=evidence, transfer=bool(handover))
+        if handover:
+            return replace(figures, cause=ElectionCause.TRANSFER, evidence=handover, transfer=True)
+        if known is None:
+            return figures
+        found = judge(known)
+        return replace(figures, cause=found.cause, evidence=found.evidence)
+
+    def _evidence(self, voters: Collection[str], log: AnswerLog, suspect: str) -> Evidence | None:
         answers = self.answers or log.kept()
         if self.serving is None or self.term is None or not answers.polls:
-            return figures
-        found = judge(
-            Evidence(
-                self.old_leader,
-                nodes,
-                self.leading_since,
-                self.fell,
-                self.term.at,
-                self.serving.at,
-                self.joined,
-                answers,
-                suspect,
-                log.look_back_s,
-            )
+            return None
+        polls = [poll for poll in answers.polls if poll.node in voters or poll.node == self.old_leader]
+        return Evidence(
+            self.old_leader,
+            len({*voters, self.old_leader}),
+            self.leading_since,
+            self.fell,
+            self.term.at,
+            self.serving.at,
+            self.joined,
+            replace(answers, polls=polls),
+            suspect,
+            log.look_back_s,
         )
-        return replace(figures, cause=found.cause, evidence=found.evidence)
 
 
 def _reads_between(stretches: Iterable[tuple[float, float, int, int]], since: float, until: float) -> tuple[int, int]:

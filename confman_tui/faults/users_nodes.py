@@ -204,7 +204,8 @@ class UsersNodes(WithoutLinks):
         if why := self._means.why_not(kind):
             raise FaultRefusedError(why)
         member = self._members[node] = self._member_of(node) or self._members.get(node, "")
-        target = Target(host_of(node), port_of(node), self._nodes.index(node) + 1, self._name_of(node), member)
+        number = self._nodes.index(node) + 1 if node in self._nodes else 0  # see `FaultMeans.by_position`
+        target = Target(host_of(node), port_of(node), number, self._name_of(node), member)
         try:
             return self._means.words(kind, target)
         except ValueError as error:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from statistics import median
 
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.formatting import milliseconds, rate, seconds
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.statistics.drill_rounds import summary_of
 from confman_tui.results.statistics.repeats import added_verdicts, typical
 from confman_tui.results.tables.model import Tone
 from confman_tui.results.tables.series_table import verdict_of as shape_of
@@ -51,11 +51,9 @@ def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
             yield from _unrest(ended)
             yield from _kept(ended.verification)
         case DrillEnded():
-            judged = [one for one in ended.rounds if one.judged]
-            yield f"{len(judged)} of {len(ended.rounds)} rounds checked"
-            gaps = [one.election.without_writes_s or 0.0 for one in judged if one.election is not None]
-            if gaps:
-                yield f"write downtime median {seconds(median(gaps))}, max {seconds(max(gaps))}"
+            yield from summary_of(ended.rounds)
+            if ended.rolling or ended.failures:
+                yield f"{ended.failures:,} of {ended.requests:,} requests failed"
             yield from _kept(ended.verification)
         case Series():
             yield from shape_of(ended)

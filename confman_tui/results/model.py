@@ -188,6 +188,14 @@ class RunFault:
     """Why it was not possible, in words; empty if it was."""
     command: CommandRun | None = None
     """None: this program did it itself."""
+    effect_s: float | None = None
+    """When it took effect, like ``offset_s``; None if it never did, and for an undo."""
+    confirmed_by: str = ""
+    """See `FaultCycle.confirmed_by`."""
+    returned_early_s: float | None = None
+    """When someone else brought the node back."""
+    recovered_s: float | None = None
+    """When the node had caught up and voted again."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -335,6 +343,16 @@ class DrillRound:
     it was, or was not waited for."""
     back: NodeReturn | None = None
     """The steps of its return, and what that cost; None where it was not measured (drills of early versions)."""
+    began: float | None = None
+    ended: float | None = None
+    """From the fault's request until after the recovery, in seconds since the epoch."""
+    was_leader: bool = True
+    votes_s: float | None = None
+    """Like ``return_s``, until the node also voted again; None for a learner."""
+    rolling: bool = False
+    """Whether it is a round of a rolling restart."""
+    downtime: tuple[float, float] | None = None
+    """Of a rolling restart: all write downtime in the round and its uncertainty, in seconds."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -355,6 +373,14 @@ class DrillEnded:
     """Likewise."""
     findings: tuple[Finding, ...] = ()
     """Its own and those of its load."""
+    requests: int = 0
+    failures: int = 0
+    """Of its load."""
+
+    @property
+    def rolling(self) -> bool:
+        """Whether it was a rolling restart."""
+        return any(round_.rolling for round_ in self.rounds)
 
     @property
     def exit_code(self) -> int:

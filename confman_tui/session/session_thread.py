@@ -51,6 +51,7 @@ class SessionThread:
         self._thread: threading.Thread | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self._session: Session | None = None
+        self._warned_of_quorum: tuple[FaultKind, str] | None = None
         self._activities: Activities | None = None
         self._quit: asyncio.Event | None = None
         self._quit_asked = threading.Event()
@@ -202,11 +203,13 @@ class SessionThread:
 
     def cause_fault(self, kind: FaultKind, node: str) -> None:
         """See `SessionCommands.cause_fault`."""
-        self._post(Activities.cause_fault, kind, node)
+        # Another node may have failed while the confirmation was open.
+        warned, self._warned_of_quorum = self._warned_of_quorum == (kind, node), None
+        self._post(Activities.cause_fault, kind, node, not warned)
 
     def revive(self) -> None:
         """See `SessionCommands.revive`."""
-        self._post(Activities.do_at_once, lambda session: session.cluster.incidents.revive(by=BY_PERSON))
+        self._post(Activities.do_at_once, lambda session: session.cluster.incidents.tracker.revive(by=BY_PERSON))
 
     # -- commands: on the caller's thread
 
@@ -225,7 +228,9 @@ class SessionThread:
         cluster = self._connection
         if cluster is None:
             raise FaultRefusedError("no cluster is open yet")
-        return cluster.incidents.injector.preview(kind, node)
+        plan = cluster.incidents.injector.preview(kind, node)
+        self._warned_of_quorum = (kind, node) if plan.removes_quorum else None
+        return plan
 
     def leave_behind(self) -> str:
         """See `SessionCommands.leave_behind`."""

@@ -100,6 +100,11 @@ class FaultMeans:
         """Whether commands cause faults, instead of only starting again what a signal has killed."""
         return bool(self.commands.keys() - {FaultKind.RESTART})
 
+    @property
+    def by_position(self) -> bool:
+        """Whether a command names a node by its place in ``--nodes``, which a discovered one does not have."""
+        return any({"number", "index"}.intersection(_PLACE.findall(line)) for line in self.commands.values())
+
     def why_not(self, kind: FaultKind) -> str:
         """Why this can't be done to a node, as a clause; empty if it can."""
         if not self.links and kind in LINKS:

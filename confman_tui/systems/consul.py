@@ -98,6 +98,7 @@ class Consul:
         consistencies=(_CONSISTENT, "default", "stale"),
         has_namespaces=False,
         ignores_case=False,
+        transfers_leadership=True,
         longest_election_timeout_s=10.0,
         connection_limit=200,
         connection_limit_setting="http_max_conns_per_client",

@@ -98,6 +98,7 @@ class Etcd:
         consistencies=(_LINEARIZABLE, _SERIALIZABLE),
         has_namespaces=False,
         ignores_case=False,
+        transfers_leadership=True,
         longest_election_timeout_s=2.0,
         remarks={0: "through etcd's JSON gateway; over gRPC it serves some 1.7 times the writes and 3 times the reads"},
         after_cleaning="the benchmark's keys are removed; their history takes space until etcd compacts it",

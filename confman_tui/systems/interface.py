@@ -254,6 +254,8 @@ class Facts:
         return f"{outcome.text}; {advice}" if advice and outcome.text else advice
 
     limits: HealthLimits = field(default_factory=HealthLimits)
+    transfers_leadership: bool = False
+    """Whether a leader can hand over to a follower, on request or when it shuts down."""
 
 
 class Series(NamedTuple):

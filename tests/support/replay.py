@@ -15,6 +15,7 @@ from confman_tui.cluster.election_meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import Fact, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
+from confman_tui.faults.log import FaultLog
 
 DATA = Path(__file__).parent.parent / "data"
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
@@ -35,14 +36,16 @@ class Replay:
     taken_by: str = ""
     """Which node acknowledged the writes, where that matters."""
     facts: list[Fact] = field(default_factory=list)
+    transfers: bool = False
     meter: ElectionMeter = field(init=False)
     stream: WriteStream = field(init=False)
 
     def run(self, until: float | None = None, drain_s: float = 0.2) -> list[Election]:
         """The elections reported, in order; each may come a second time with its recovery."""
         self.stream = WriteStream()
-        self.meter = ElectionMeter(NODES, self.stream)
         view = ViewMachine(NODES)
+        log = FaultLog(view.view(0.0))
+        self.meter = ElectionMeter(log, self.stream, transfers=self.transfers)
         events: list[tuple[float, int, Any]] = [(poll.answered, 3, poll) for poll in self.polls]
         events += [(at, 0, at) for at in self.starts]
         events += [(ack, 1, (ack, start)) for ack, start in self.acks]
@@ -61,10 +64,12 @@ class Replay:
             elif kind == 1:
                 self.stream.acknowledged(what[0], what[1], node=self.taken_by)
             elif kind == 2:
-                self.meter.fault(what)
+                log.record(what)
             elif kind == 3:
                 self.stream.evidence.polled(what.sent, what.answered, what.node, what.role == "leader")
-                for fact in view.apply(what):
+                facts = view.apply(what)
+                log.observe(view.view(at))
+                for fact in facts:
                     self.facts.append(fact)
                     reported += self.meter.fact(fact)
                 self.meter.polled(what)

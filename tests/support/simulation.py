@@ -3,30 +3,56 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
+from types import SimpleNamespace
+from typing import Any, NamedTuple, cast
 
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.election_meter import ElectionMeter
-from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.elections import Election, Fault, FaultCommand, FaultKind
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.lifecycle import Limits
+from confman_tui.faults.log import FaultLog
 from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.report import check_faults
 from confman_tui.faults.return_meter import ReturnMeter
+from confman_tui.history.finding import Finding
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
-from confman_tui.session.events import DrillRound
-from confman_tui.settings.fault_kinds import UNDONE_BY, WORSE_LINKS
+from confman_tui.session.events import DrillRound, Event
+from confman_tui.session.monitors.fault_tracker import FaultTracker
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, UNDONE_BY, WORSE_LINKS
+from confman_tui.settings.fault_means import FaultMeans
 from tests.support.operations import register_read, register_write
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
 STEP = 0.01
+DEMO = FaultMeans(demo=True)
+
+
+class Command(NamedTuple):
+    """How a user's command behaves, in seconds from its start."""
+
+    finishes: float
+    works: float | None
+    problem: str = ""
 
 
 class SimulatedHost:
-    """Implements `DrillHost`. An election takes ``outage_s``, a node's return ``return_s``; ``write_s`` is the interval
-    between writes."""
+    """Implements `DrillHost`, `NodeControl` and what a `FaultTracker` needs of a monitor. An election takes
+    ``outage_s``, a node's return ``return_s``; ``write_s`` is the interval between writes."""
 
-    def __init__(self, outage_s: float = 1.0, return_s: float = 0.5, write_s: float = 0.02) -> None:
+    def __init__(
+        self,
+        outage_s: float = 1.0,
+        return_s: float = 0.5,
+        write_s: float = 0.02,
+        wait_s: float = 30.0,
+        means: FaultMeans = DEMO,
+    ) -> None:
         self.outages: Callable[[int], float] = lambda number: outage_s
         self.return_s = return_s
         self.write_s = write_s
@@ -46,14 +72,20 @@ class SimulatedHost:
         self.not_ready: dict[str, float] = {}
         """Nodes that answer 503 for this many seconds once they are back."""
         self.unready_until: dict[str, float] = {}
-        self.returned: dict[str, float] = {}
         self.verification: Verification | None = Verification(acknowledged=100, checked=100)
         self.finished = 0
         self.writes = WriteStream()
         self.machine = ViewMachine(NODES)
-        self.meter = ElectionMeter(NODES, self.writes)
+        self.log = FaultLog(self.view, Limits(wait_s))
+        self.meter = ElectionMeter(self.log, self.writes)
         self.returns = ReturnMeter(self.writes)
         self.node_returns: list[NodeReturn] = []
+        self.commands: dict[FaultKind, Command] = {FaultKind.STOP: Command(0.1, 0.05)}
+        self.events: list[Event] = []
+        self.most_down = 0
+        self.observer = SimpleNamespace(sign=lambda reason: None, watch_return=lambda node: None)
+        injector = FaultInjector(self.log, cast(Any, self), means, clock=self.now)
+        self.tracker = FaultTracker(cast(Any, self), injector, self.returns, self.events.append)
         self.steps = 0
         self._next_write = self.clock
 
@@ -81,47 +113,68 @@ class SimulatedHost:
         for _ in range(max(1, round(seconds / STEP))):
             self._step()
 
-    async def cause(self, kind: FaultKind, node: str) -> Fault:
+    async def watch_closely(self, reason: str) -> None:
+        """Polls have one interval here."""
+
+    def prepare(self, node: str) -> None:
+        """Nothing takes long."""
+
+    def describe(self, node: str, kind: str) -> str:
+        return f"{kind}-it {node}"
+
+    def request(self, kind: FaultKind, node: str, amount: float | None = None) -> FaultCommand | None:
         if self.refuses:
             raise FaultRefusedError(self.refuses)
-        fault = Fault(kind, node, self.clock, "drill")
-        self.faults.append(fault)
-        self.meter.fault(fault)
-        self.returns.fault(fault)
+        if (planned := self.commands.get(kind)) is None:
+            self.apply(kind, node)
+            return None
+        command = FaultCommand(self.describe(node, kind))
+
+        def finish() -> None:
+            command.problem, command.returned = planned.problem, self.clock
+
+        if planned.works is not None:
+            self.due.append((self.clock + planned.works, lambda: self.apply(kind, node)))
+        self.due.append((self.clock + planned.finishes, finish))
+        return command
+
+    def __getattr__(self, name: str) -> Any:
+        """The methods of `NodeControl`."""
+        if name not in (*FaultKind, "terminate"):
+            raise AttributeError(name)
+        return partial(self.request, FaultKind.STOP if name == "terminate" else FaultKind(name))
+
+    def apply(self, kind: FaultKind, node: str) -> None:
+        if kind not in UNDONE_BY:
+            self.worse.discard(node)
+            if self.comes_back and node in self.down:
+                self.due.append((self.clock + self.return_s, lambda: self._answers_again(node)))
+            return
+        self.faults.append(Fault(kind, node, self.clock))
         if kind in WORSE_LINKS:
             self.worse.add(node)
-            return fault
+            return
         self.down[node] = kind
-        self.leader = None
-        self.due.append((self.clock + self.outages(len(self.faults)), self._elect))
-        return fault
+        self.most_down = max(self.most_down, len(self.down))
+        if self.leader is not None and (node == self.leader or len(self.down) > 1):
+            self.leader = None
+            self.due.append((self.clock + self.outages(len(self.faults)), self._elect))
 
-    async def revive(self) -> tuple[Fault, ...]:
-        if self.refuses and self.down:
-            raise FaultRefusedError(self.refuses)
-        done = tuple(Fault(UNDONE_BY[kind], node, self.clock, "drill") for node, kind in self.down.items())
-        done += tuple(Fault(FaultKind.HEAL, node, self.clock, "drill") for node in self.worse)
-        for fault in done:
-            self.returns.fault(fault)
-        self.worse.clear()
-        if self.comes_back:
-            self.due.append((self.clock + self.return_s, self._answers_again))
-        return done
-
-    def _answers_again(self) -> None:
-        for node in self.down:
-            self.returned[node] = self.clock
-            self.unready_until[node] = self.clock + self.not_ready.get(node, 0.0)
-        self.down.clear()
+    def _answers_again(self, node: str) -> None:
+        self.unready_until[node] = self.clock + self.not_ready.get(node, 0.0)
+        self.down.pop(node, None)
 
     def round_ended(self, round_: DrillRound) -> None:
         self.rounds.append(round_)
 
-    async def finish(self) -> Verification | None:
+    async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
         self.finished += 1
-        return self.verification
+        return self.verification, check_faults(self.log.cycles, skipped, self.elections, self.tracker.injector.remedy)
 
     def _elect(self) -> None:
+        if len(self.down) > 1:
+            self.due.append((self.clock + 0.1, self._elect))
+            return
         self.leader = next(node for node in NODES if node not in self.down)
         self.term += 1
 
@@ -147,14 +200,17 @@ class SimulatedHost:
     def _poll(self, node: str) -> None:
         at = self.clock - 0.002
         if node in self.down:
-            kind = PollKind.REFUSED if self.down[node] is FaultKind.KILL else PollKind.TIMEOUT
+            kind = PollKind.REFUSED if self.down[node] in ENDS_PROCESS else PollKind.TIMEOUT
             poll = Poll(node, at, self.clock, kind, detail="gone")
         else:
             role = "leader" if node == self.leader else "follower"
             ready = self.leader is not None and at >= self.unready_until.get(node, 0.0)
             named = self.leader if ready else None
             poll = Poll(node, at, self.clock, PollKind.ANSWER, ready, role, named, self.term)
-        for fact in self.machine.apply(poll):
+        facts = self.machine.apply(poll)
+        self.tracker.on_view(self.view)
+        self.meter.viewed(self.view)
+        for fact in facts:
             self._record(self.meter.fact(fact))
         self.meter.agreed(self.machine.agreed_on, self.machine.agreed_since)
         self.returns.polled(poll, self.view)

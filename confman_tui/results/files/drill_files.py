@@ -20,14 +20,15 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.reads_files import reads_document
 from confman_tui.results.files.return_files import return_document, return_fields
 from confman_tui.results.files.scenario_json import verdict_document
-from confman_tui.results.formatting import from_iso, iso
+from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import DrillEnded, DrillRound
-from confman_tui.results.statistics.drill_rounds import BACK_STEPS, distributions, figures_of
+from confman_tui.results.statistics.drill_rounds import BACK_STEPS, distributions, downtimes, figures_of, restarted
 
 _COLUMNS = (
     *("round", "fault", "node", "judged", "reason", "detect_s", "claim_s", "elect_s", "agree_s", "first_write_s"),
     *("without_writes_s", "uncertainty_s", "recover90_s", "writes_missed", "term_before", "term_after", "new_leader"),
     *("return_s", "no_return", *(f"back_{name}" for name in BACK_STEPS)),
+    *("was_leader", "transfer", "votes_s"),
 )
 
 
@@ -46,6 +47,9 @@ def _round_document(round_: DrillRound) -> dict[str, Any]:
         "term_after": election.term_after if election is not None else None,
         "new_leader": election.new_leader if election is not None else None,
         "no_return": round_.no_return,
+        "was_leader": round_.was_leader,
+        "transfer": election is not None and election.transfer,
+        "votes_s": rounded(round_.votes_s),
         "back": None if round_.back is None else return_document(round_.back),
     }
 
@@ -59,6 +63,9 @@ def drill_document(
         "cluster": None if cluster is None else cluster_document(cluster),
         "tier": tier,
         "rounds": [_round_document(round_) for round_ in ended.rounds],
+        "rolling_restart": _rolling_document(ended) if ended.rolling else None,
+        "requests": ended.requests,
+        "failures": ended.failures,
         "spread": distributions(ended.rounds),
         "verification": verification_document(ended.verification),
         "reads_verdict": reads_document(ended.reads_verdict),
@@ -66,6 +73,16 @@ def drill_document(
         "thresholds": to_json(ended.thresholds),
         "verdict": ended.verdict,
         **verdict_document(ended),
+    }
+
+
+def _rolling_document(ended: DrillEnded) -> dict[str, Any]:
+    count, took_s = restarted(ended.rounds)
+    return {
+        "members": ended.rounds[0].total,
+        "restarted": count,
+        "duration_s": rounded(took_s, 1),
+        "without_writes_s": rounded(sum(downtimes(ended.rounds))),
     }
 
 
@@ -89,6 +106,8 @@ def _details(round_: DrillRound) -> dict[str, Any]:
     fault, election = round_.fault, round_.election
     return {
         "total": round_.total,
+        "began": None if round_.began is None else iso(round_.began, "microseconds"),
+        "ended": None if round_.ended is None else iso(round_.ended, "microseconds"),
         "fault_at": iso(fault.at, "microseconds") if fault is not None else None,
         "fault_by": fault.by if fault is not None else None,
         "election": election_document(election) if election is not None else None,
@@ -106,7 +125,9 @@ def read_drill(path: Path) -> DrillEnded:
         document = read_json(path, "drill")
         verdict = document["verification"]
         fields = {
-            "rounds": [_round_fields(row) for row in document["rounds"]],
+            "rounds": [_round_fields(row, bool(document.get("rolling_restart"))) for row in document["rounds"]],
+            "requests": document.get("requests", 0),
+            "failures": document.get("failures", 0),
             "verification": verification_fields(verdict) if verdict is not None else None,
             "verdict": document["verdict"],
             "reasons": [
@@ -125,13 +146,16 @@ def read_drill(path: Path) -> DrillEnded:
         raise ResultsError(f"{path} is not a drill of confman-tui, so it is left out") from error
 
 
-def _round_fields(row: Mapping[str, Any]) -> dict[str, Any]:
+def _round_fields(row: Mapping[str, Any], rolling: bool) -> dict[str, Any]:
     fault, election = None, row["election"]
     if row["fault"] is not None:
         at = from_iso(row["fault_at"])
         fault = {"kind": row["fault"], "node": row["node"], "at": at, "by": row["fault_by"] or ""}
     return {
         **row,
+        **{name: from_iso(row[name]) for name in ("began", "ended") if row.get(name)},
+        "rolling": rolling,
+        "downtime": (gap, row["uncertainty_s"]) if rolling and (gap := row["without_writes_s"]) is not None else None,
         "number": row["round"],
         "fault": fault,
         "election": election_fields(election) if election is not None else None,

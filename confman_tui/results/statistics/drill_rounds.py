@@ -44,8 +44,36 @@ def figures_of(round_: DrillRound) -> dict[str, float | None]:
     moments, from that end.
     """
     figures = {name: getattr(round_.election, field, None) for name, field in _OF_ELECTION.items()}
+    if round_.downtime is not None:
+        figures["without_writes_s"], figures["uncertainty_s"] = round_.downtime
+    elif round_.judged and figures["without_writes_s"] is None:
+        figures["without_writes_s"] = 0.0  # leaving the round out would raise the median
     figures |= {f"back_{name}": getattr(round_.back, name, None) for name in BACK_STEPS}
     return {name: rounded(value) for name, value in {**figures, "return_s": round_.return_s}.items()}
+
+
+def downtimes(rounds: Sequence[DrillRound]) -> list[float]:
+    """The write downtime of each checked round in seconds: the one source for headline, verdict, tables and JSON."""
+    return [figures_of(round_)["without_writes_s"] or 0.0 for round_ in rounds if round_.judged]
+
+
+def restarted(rounds: Sequence[DrillRound]) -> tuple[int, float]:
+    """How many members a rolling restart brought back, and the seconds from its first stop to its last recovery."""
+    done = [round_ for round_ in rounds if round_.return_s is not None]
+    return len(done), (done[-1].ended or 0.0) - (done[0].began or 0.0) if done else 0.0
+
+
+def summary_of(rounds: Sequence[DrillRound]) -> list[str]:
+    """How far a drill got, and its write downtime."""
+    total, gaps = rounds[0].total if rounds else 0, downtimes(rounds)
+    if any(round_.rolling for round_ in rounds):
+        count, took_s = restarted(rounds)
+        progress = f"{count} of {total} members restarted" + f" in {took_s:.0f} s" * bool(count)
+        return [progress, f"total write downtime {rounded(sum(gaps)):.2f} s"] if gaps else [progress]
+    progress, spread = f"{len(gaps)} of {total} rounds checked", distribution(gaps)
+    if not gaps:
+        return [progress]
+    return [progress, f"write downtime median {spread['median']:.2f} s, max {spread['max']:.2f} s"]
 
 
 def distribution(values: Sequence[float]) -> dict[str, float | None]:

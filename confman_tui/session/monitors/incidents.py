@@ -1,37 +1,36 @@
-"""Incidents of the cluster: causes faults, and measures elections and nodes' returns.
+"""Incidents of the cluster: follows faults, and measures elections and nodes' returns.
 
 It gets the monitor's observations, and reports incidents to the front ends and to the present run.
 """
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Sequence
 
 from confman_tui.checks.reads.availability import ReadAvailability
 from confman_tui.checks.stuck_writes import StuckWrites
 from confman_tui.cluster.downtime.gaps import Drained
 from confman_tui.cluster.election_meter import ElectionMeter
-from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import ClusterView, Fact, Poll
 from confman_tui.core.clock import Clock
-from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.report import graceful_kill_text
 from confman_tui.faults.return_meter import ReturnMeter
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import SecondSample
 from confman_tui.session.events import (
     ElectionAdvanced,
     ElectionMeasured,
-    FaultCaused,
+    Level,
+    NoticeGiven,
     ReturnMeasured,
     Sink,
 )
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.election_strain import ElectionStrain
-from confman_tui.session.monitors.fault_commands import CommandWatch
-from confman_tui.settings.fault_kinds import HURTING
+from confman_tui.session.monitors.fault_tracker import FaultTracker
 
 
 class IncidentTracker:
@@ -57,18 +56,24 @@ class IncidentTracker:
         self._clock = clock
         self.availability: ReadAvailability | None = None
         """How the nodes serve reads in the present run; None without one."""
-        self._meter = ElectionMeter(monitor.nodes, monitor.book.stream, monitor.facts.longest_election_timeout_s)
+        facts = monitor.facts
+        self._meter = ElectionMeter(
+            injector.log, monitor.book.stream, facts.longest_election_timeout_s, transfers=facts.transfers_leadership
+        )
         self._strain = ElectionStrain(monitor.metrics)
         self._stuck = StuckWrites(monitor.book.slow)
         self.elections: list[Election] = []
         """All measured on this cluster, with their latest figures."""
-        self.faults: list[Fault] = []
         self._returns = ReturnMeter(monitor.book.stream)
         monitor.listener, monitor.on_return = self, self._on_register
-        self.commands = CommandWatch(monitor, emit, clock)
-        """Follows the commands of faults."""
+        self.tracker = FaultTracker(monitor, injector, self._returns, emit)
         self.returns: list[NodeReturn] = []
         """All measured on this cluster, with their latest figures."""
+
+    @property
+    def faults(self) -> list[Fault]:
+        """The faults that took effect and what ended them, in order."""
+        return self.tracker.log.observed()
 
     # -- observations
 
@@ -86,6 +91,7 @@ class IncidentTracker:
 
     def on_view(self, view: ClusterView) -> None:
         """The view may have changed."""
+        self.tracker.on_view(view)
         self._meter.agreed(self._monitor.machine.agreed_on, self._monitor.machine.agreed_since)
         self._meter.viewed(view)
 
@@ -124,6 +130,8 @@ class IncidentTracker:
         for measured in elections:
             known = explained or freed
             election = self._stuck.counted(measured if known else self._strain.explained(measured))
+            if (text := graceful_kill_text(election)) and all(one.origin != election.origin for one in self.elections):
+                self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
             self.elections = [held for held in self.elections if held.origin != election.origin]
             self.elections.append(election)
             self._returns.election(election, over=True)
@@ -140,61 +148,3 @@ class IncidentTracker:
         self.returns = [held for held in self.returns if (held.node, held.at) != key]
         self.returns.append(returned)
         self._emit(ReturnMeasured(returned))
-
-    # -- faults
-
-    async def cause_fault(self, kind: FaultKind, node: str, *, by: str) -> Fault:
-        """Make the watch alert, then cause and report a fault; raises FaultRefusedError if it is not possible."""
-        await self.expect_fault(kind, node, (node,), by=by)
-        return self.cause_now(kind, node, by=by)
-
-    async def expect_fault(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
-        """Make the watch alert and prepare a fault.
-
-        Args:
-            kind: what.
-            target: to whom, in words.
-            nodes: those that it will be, as far as it is known.
-            by: who asked for it.
-        """
-        await asyncio.gather(
-            self._monitor.watch_closely(f"{kind} of {target}, by {by}"),
-            asyncio.to_thread(self.injector.prepare, nodes),
-        )
-
-    def cause_now(self, kind: FaultKind, node: str, *, by: str, amount: float | None = None) -> Fault:
-        """Cause and report a fault at once; raises FaultRefusedError if it is not possible.
-
-        Args:
-            kind: what.
-            node: to which.
-            by: who asked for it.
-            amount: see `Fault.amount`.
-        """
-        fault = self.injector.cause(kind, node, by, amount)
-        self._record(fault)
-        return fault
-
-    def revive(self, *, by: str) -> tuple[Fault, ...]:
-        """Bring back every node that this program paused, isolated or killed.
-
-        Raises:
-            FaultRefusedError: there is none, or one could not be brought back (all others were).
-        """
-        done, failed = self.injector.revive(by)
-        for fault in done:
-            self._record(fault)
-        if failed:
-            raise FaultRefusedError("; ".join(failed))
-        if not done:
-            raise FaultRefusedError("no node is down, paused or isolated by this program")
-        return done
-
-    def _record(self, fault: Fault) -> None:
-        self.faults.append(fault)
-        self.commands.follow(fault)
-        self._meter.fault(fault)
-        self._returns.fault(fault)
-        if fault.kind not in HURTING:
-            self._monitor.observer.watch_return(fault.node)
-        self._emit(FaultCaused(fault))

@@ -160,15 +160,17 @@ class Activities:
         except Exception as error:
             self._report_defect(error)
 
-    def cause_fault(self, kind: FaultKind, node: str) -> None:
-        """Cause a fault in a separate task, since the watch has to become alert first."""
-        task = asyncio.create_task(self._cause_fault(kind, node), name=f"{kind} {node}")
+    def cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool) -> None:
+        """Inject a fault in a separate task, since fast polling has to start first."""
+        task = asyncio.create_task(self._cause_fault(kind, node, keep_quorum), name=f"{kind} {node}")
         self._faults.add(task)
         task.add_done_callback(self._faults.discard)
 
-    async def _cause_fault(self, kind: FaultKind, node: str) -> None:
+    async def _cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool) -> None:
         try:
-            await self._session.cluster.incidents.cause_fault(kind, node, by=BY_PERSON)
+            tracker = self._session.cluster.incidents.tracker
+            await tracker.expect(kind, node, [node], by=BY_PERSON)
+            tracker.cause(kind, node, BY_PERSON, keep_quorum=keep_quorum)
         except (FaultRefusedError, ConfmanTuiError) as error:
             self._notice(str(error), Level.WARNING)
 

@@ -10,6 +10,7 @@ from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.events import CheckEnded, Phase
+from confman_tui.session.running.fault_conductor import wait_for_recovery
 from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
@@ -28,6 +29,7 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         await run.streams.finish(session.stop_verifying, session.settings.wait_s)
     cluster.monitor.drain()
     log, started = cluster.monitor.stop_booking(), outcome.started - run.plan.warmup_s
+    await wait_for_recovery(session)
     history = RunHistory(log, tuple(cluster.incidents.faults), started, outcome.ended, run.plan.access.system)
     # if the program is ending, this returns at once and reports that the writes were not checked
     verification = await verify_run(session, run, log) if run.plan.write_share > 0 else None
@@ -36,6 +38,7 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
     reads = await asyncio.to_thread(check_reads, history) if has_registers else None
     if reads is not None:
         findings.append(reads_finding(reads, strict=session.settings.check_reads == "strict"))
+    findings += filter(None, [run.faults.finding(run.account.elections)])
     for finding in findings:
         session.emit(CheckEnded(run.name, finding))
     run.findings += findings

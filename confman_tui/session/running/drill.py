@@ -13,11 +13,14 @@ from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.elections import Election, Fault, FaultKind
-from confman_tui.cluster.states import STATE_WORDS, ClusterView
+from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.states import STATE_WORDS
 from confman_tui.core.errors import EXIT_UNWRITTEN, EXIT_WORKERS, ClusterError, UsageError
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.report import CHECK as FAULTS
+from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.files.drill_files import save_drill
@@ -34,7 +37,7 @@ from confman_tui.session.running.runs import announce, new_run, plan_for, settin
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.session.target.existing_data import refuse_writes
-from confman_tui.settings.fault_means import UNDOING
+from confman_tui.settings.fault_kinds import ROLLING_RESTART, drill_kind
 from confman_tui.settings.scenarios import DRILL_NAME
 
 ALL_UP_S = 5.0
@@ -57,23 +60,17 @@ async def run_drill(session: Session) -> DrillEnded | None:
             f"a drill measures write downtime, but {load.name} only reads; give it an operation that writes"
         )
     session.begin_activity()
-    await preflight(session, [plan_for(session, load)], fault=session.settings.fault)
-    await session.seed_if_needed()
     settings = session.settings
-    plan = DrillPlan(
-        settings.rounds,
-        FaultKind(settings.fault),
-        max_unavailable_s=settings.max_unavailable_s,
-        return_limit_s=settings.wait_s,
-    )
-    run = await _prepare(session, plan.kind)
+    plan = await _plan(session)
+    run = await _prepare(session)
     ended: DrillEnded | None = None
     if run is not None and await run.streams.start(session.stop_asked):
-        session.phase(Phase.DRILL, f"{plan.rounds} round{'s' if plan.rounds != 1 else ''} of {plan.kind}")
+        rounds = f"{plan.rounds} round{'s' if plan.rounds != 1 else ''} of {plan.kind}"
+        session.phase(Phase.DRILL, f"rolling restart of {plan.rounds} members" if plan.members else rounds)
         announce(session, run)
         cluster = LoadedCluster(session, run)
         with under_way(session, run):
-            ended = await _drill_under_load(cluster, plan)
+            ended = await _drill_under_load(cluster, plan, session.stop_asked)
         ended = with_load(ended, cluster.result)
         try:
             save_drill(ended, settings.output_dir, settings_here(session).tier, session.cluster.summary())
@@ -86,52 +83,64 @@ async def run_drill(session: Session) -> DrillEnded | None:
     return ended
 
 
-async def _prepare(session: Session, kind: FaultKind) -> ScenarioRun | None:
-    """Prepare the load after checking that the drill is possible here; None after a stop. Raises as `run_drill`
-    does."""
-    leader = await session.cluster.wait_for_leader()
-    if leader is None or session.stopping():
+async def _prepare(session: Session) -> ScenarioRun | None:
+    """Seed the data and prepare the load; None after a stop."""
+    if session.stopping():
+        return None
+    await preflight(session, [plan_for(session, session.settings.drill_scenario)], fault=session.settings.fault)
+    await session.seed_if_needed()
+    if await session.cluster.wait_for_leader() is None or session.stopping():
         return None
     load = replace(
         plan_for(session, session.settings.drill_scenario), scenario=DRILL_NAME, duration_s=None, warmup_s=0.0
     )
     run = await new_run(session, load)
-    if not session.stopping():
-        await _look_ahead(session, kind)
     return None if session.stopping() else run
 
 
-async def _look_ahead(session: Session, kind: FaultKind) -> None:
-    """Refuse an impossible drill, or one without recovery, before any load; report the process that the first fault
-    will hit.
-
-    Raises:
-        UsageError: faults on the leader are not allowed, or the cluster is too small to elect another one.
-        ClusterError: a node does not answer, so no state would count as steady.
-    """
-    monitor, incidents = session.cluster.monitor, session.cluster.incidents
+async def _plan(session: Session) -> DrillPlan:
+    """Plan the drill, and refuse an impossible or unsafe one before the first write. Raises as `run_drill` does."""
+    settings, monitor, injector = session.settings, session.cluster.monitor, session.cluster.incidents.injector
+    plan = DrillPlan(settings.rounds, drill_kind(settings.fault), settings.max_unavailable_s)
+    if why := injector.means.why_no_drill(settings.fault):
+        raise UsageError(f"--fault {settings.fault}: {why}")
     with contextlib.suppress(StoppedError):
         await unless_stopped(monitor.wait_for(lambda view: not nodes_down(view), ALL_UP_S), session.stop_asked, 0.0)
-    if session.stopping():
-        return
+    leader = await session.cluster.wait_for_leader()
+    if leader is None or session.stopping():
+        return plan
     if down := nodes_down(monitor.view):
         which = " and ".join(f"{node.node} ({STATE_WORDS[node.state]})" for node in down)
-        raise ClusterError(f"a drill needs every node, and it lacks {which}: bring it back first, or leave it out")
-    leader, nodes = monitor.view.leader, monitor.nodes
-    if leader is None:
-        return
+        raise ClusterError(f"a drill needs every node, and it lacks {which}: bring it back first")
+    membership, targets = monitor.view.membership, [monitor.view.leader or leader]
+    if settings.fault == ROLLING_RESTART:
+        targets = sorted((member.label for member in membership.members), key=targets.count)
+        plan = replace(plan, rounds=len(targets), members=tuple(targets))
     try:
-        fault = await asyncio.to_thread(incidents.injector.preview, kind, leader)
+        first, *_ = [await asyncio.to_thread(injector.preview, plan.kind, node) for node in targets]
     except FaultRefusedError as error:
         raise UsageError(str(error)) from None
-    if len(nodes) - 1 < len(nodes) // 2 + 1:
+    _check_voters(membership)
+    if first.needs_confirmation:
+        text = f"the first {plan.kind} hits {first.node} ({first.target}). {first.warning}"
+        session.notice(text.strip(), Level.WARNING if first.warning else Level.INFO)
+    return plan
+
+
+def _check_voters(membership: Membership) -> None:
+    """Raise UsageError unless the voters that we can observe keep the quorum without one of them."""
+    voters, learners = len(membership.voters), len(membership.members) - len(membership.voters)
+    if voters - 1 < membership.quorum:
+        besides = f" and {learners} without a vote" * bool(learners)
         raise UsageError(
-            f"a drill needs at least three nodes, and these are {len(nodes)}: without its leader, the cluster would "
-            "have no majority to elect another"
+            f"a drill needs at least three nodes that vote, and this cluster has {voters}{besides}: "
+            "a fault would remove the quorum"
         )
-    if fault.needs_confirmation:
-        text = f"the first {kind} hits {leader} ({fault.target}). {fault.warning}"
-        session.notice(text.strip(), Level.WARNING if fault.warning else Level.INFO)
+    if membership.spare_votes(membership.endpoints) < 1:
+        raise UsageError(
+            f"only {membership.votes(membership.endpoints)} of {voters} voters are in --nodes, too few to be sure that "
+            "a fault leaves a quorum: list more, or use --discover"
+        )
 
 
 class LoadedCluster:
@@ -144,6 +153,7 @@ class LoadedCluster:
         self._run = run
         self._monitor = session.cluster.monitor
         self._incidents = session.cluster.incidents
+        self.tracker = session.cluster.incidents.tracker
         self._recording = contextlib.ExitStack()
         self._load: asyncio.Future[RunOutcome] | None = None
 
@@ -165,11 +175,6 @@ class LoadedCluster:
         self._incidents.load_changed()
 
     # -- DrillHost
-
-    @property
-    def view(self) -> ClusterView:
-        """The present view of the cluster."""
-        return self._monitor.view
 
     @property
     def writes(self) -> WriteStream:
@@ -194,26 +199,8 @@ class LoadedCluster:
         return self._incidents.unfinished()
 
     async def sleep(self, seconds: float) -> None:
-        """Sleep, but no longer than until a stop."""
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(seconds):
-                await self._session.stop_asked.wait()
-
-    async def cause(self, kind: FaultKind, node: str) -> Fault:
-        """Cause a fault, and wait for the effect of a command."""
-        fault = await self._incidents.cause_fault(kind, node, by=DRILL_NAME)
-        try:
-            await self._incidents.commands.effect(fault)
-        except FaultRefusedError:
-            if kind in UNDOING:
-                # it may have had some effect, or have one later
-                await self.revive()
-            raise
-        return fault
-
-    async def revive(self) -> tuple[Fault, ...]:
-        """Bring back every node with a fault."""
-        return self._incidents.revive(by=DRILL_NAME) if self._incidents.injector.standing() else ()
+        """Sleep."""
+        await asyncio.sleep(seconds)
 
     def return_of(self, ended: Fault) -> NodeReturn | None:
         """What followed when that ended a fault."""
@@ -223,26 +210,27 @@ class LoadedCluster:
         """Emit the finished round."""
         self._session.emit(DrillRoundEnded(round_))
 
-    async def finish(self) -> Verification | None:
+    async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
         """Stop the load, read the writes back, write the load's files."""
         session, run = self._session, self._run
         await self.end_load()
         self._monitor.observer.scrape_all()
+        run.faults.skipped += skipped
         result = await conclude(session, run, open_ended=True)
         self.result = run.save(result)
         session.emit(ScenarioEnded(self.result))
-        return result.verification if session.settings.verify.mode != "off" else None
+        faults = next((finding for finding in result.findings if finding.check == FAULTS), None)
+        return result.verification if session.settings.verify.mode != "off" else None, faults
 
 
-async def _drill_under_load(cluster: LoadedCluster, plan: DrillPlan) -> DrillEnded:
+async def _drill_under_load(cluster: LoadedCluster, plan: DrillPlan, stop: asyncio.Event) -> DrillEnded:
     """The rounds, with the load from before the first to after the last."""
     cluster.start_load()
     try:
         # Only a state under load can be steady; the probe's regular writes before that must not count.
-        await cluster.sleep(plan.steady_s + LOAD_SETTLES_S)
+        with contextlib.suppress(TimeoutError):
+            await asyncio.wait_for(stop.wait(), plan.steady_s + LOAD_SETTLES_S)
         return await run_rounds(cluster, plan)
-    except FaultRefusedError as error:
-        raise UsageError(str(error)) from None
     finally:
         with contextlib.suppress(ClusterError):
             await cluster.end_load()
@@ -260,6 +248,8 @@ def with_load(ended: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
     said += [words] if (words := count_words(load.thresholds)) else []
     return replace(
         ended,
+        requests=load.outcome.requests,
+        failures=load.outcome.failures,
         thresholds=load.thresholds,
         findings=(*ended.findings, *load.findings),
         reads_verdict=load.reads_verdict,

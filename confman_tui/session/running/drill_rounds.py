@@ -1,52 +1,56 @@
-"""Runs the rounds of an election drill: steady load, a fault on the leader, recovery, and the node's return.
+"""The rounds of a drill: wait for a steady state, inject a fault, wait for writes, undo it, wait for the recovery.
 
-It works on a `DrillHost`, which is the session's cluster or a test's. `confman_tui.session.running.drill_rules` decides
-which rounds count, and the verdict.
+An election drill hits the leader in each round. A rolling restart stops each member once, the leader last.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 from typing import Protocol
 
-from confman_tui.cluster.caught_up import CatchUp
 from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.elections import Election, Fault, FaultKind
-from confman_tui.cluster.states import STATE_WORDS, ClusterView
+from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.states import STATE_WORDS
 from confman_tui.core.errors import ClusterError
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.faults.log import early_return
 from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.quorum import quorum_risk
+from confman_tui.faults.report import failed_to_return, no_effect_text, no_return_text
+from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import DrillEnded, DrillRound
+from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.running.drill_rules import (
     WRITES_LAG_S,
     DrillPlan,
     drill_verdict,
+    limit_finding,
     nodes_down,
     too_uncertain,
     why_not_steady,
 )
-from confman_tui.settings.fault_kinds import WORSE_LINKS
+from confman_tui.settings.fault_kinds import UNDONE_BY, WORSE_LINKS
+from confman_tui.settings.scenarios import DRILL_NAME
 
-_STEP_S = 0.05
-"""Seconds between two checks of a condition."""
+_CHECK_EVERY_S = 0.05
 KEPT_LEADER_S = 10.0
 """With impaired links (`WORSE_LINKS`), a leader that is not lost within this time counts as kept."""
 COST_LIMIT_S = 10.0
-"""How long to wait, once a node follows, until it has caught up and its return's costs are known, where ``--wait`` is
-less."""
+"""How long to wait at least, after a recovery, until its cost is known."""
+DOWN_S = 2.0
+"""How long a rolling restart leaves a member down, to see that the others accept writes without it."""
 _BEFORE_S, _AFTER_S, _GRAPH_S = 2.0, 2.0, 30.0
-"""The period of a round's graph of writes: seconds before the fault, seconds after the recovery, and most seconds in
-total."""
+"""A round's graph of writes: seconds before the fault, after the recovery, and in total at most."""
 
 
 class DrillHost(Protocol):
-    """What the rounds of a drill need. The load is already running when they begin."""
+    """The cluster under the drill's load, or a test's simulation."""
 
-    @property
-    def view(self) -> ClusterView:
-        """What is known of the cluster now."""
+    tracker: FaultTracker
 
     @property
     def writes(self) -> WriteStream:
@@ -60,56 +64,40 @@ class DrillHost(Protocol):
         """The program's clock."""
 
     def election_of(self, fault: Fault) -> Election | None:
-        """The election caused by this fault, once it is over, with its latest figures."""
+        """The election caused by this fault, once it is over, with its latest metrics."""
 
     def unfinished(self) -> Election | None:
         """The election in progress, as far as it is known."""
 
     async def sleep(self, seconds: float) -> None:
-        """Sleep; returns earlier if the user stops the drill."""
-
-    async def cause(self, kind: FaultKind, node: str) -> Fault:
-        """Cause a fault; raises `FaultRefusedError`."""
-
-    async def revive(self) -> tuple[Fault, ...]:
-        """Bring back every node with a fault, and return what was done; raises `FaultRefusedError` if one can't be
-        brought back."""
+        """Sleep."""
 
     def return_of(self, ended: Fault) -> NodeReturn | None:
-        """What followed when that ended a fault, as far as it is known; see `ReturnMeter`."""
+        """The recovery that followed this undo, as far as it is known."""
 
     def round_ended(self, round_: DrillRound) -> None:
         """A round is over."""
 
-    async def finish(self) -> Verification | None:
-        """The rounds are over: stop the load and read the writes back. None: nothing was verified."""
+    async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
+        """Stop the load, and check its writes and the faults; ``skipped``: see `check_faults`."""
 
 
 async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
-    """Run the rounds and then the verification, and return the verdict. Nodes with faults are always brought back.
-
-    Raises:
-        ClusterError: there is no leader.
-        FaultRefusedError: the first fault is not possible.
-    """
-    if host.view.leader is None:
-        why = why_not_steady(host.view, host.writes, plan, host.now())
+    """Run the rounds and the checks. Every fault is undone, whatever happens. Raises ClusterError without a leader."""
+    view = host.tracker.log.view
+    if view.leader is None:
+        why = why_not_steady(view, host.writes, plan, host.now())
         raise ClusterError(f"no node leads, so there is no leader to {plan.kind}: {why}")
     drill = _Rounds(host, plan)
-    try:
-        for number in range(1, plan.rounds + 1):
-            if host.stopping:
-                break
-            round_ = await drill.run(number)
-            drill.done.append(round_)
-            host.round_ended(round_)
-            if drill.gone is not None:
-                break
-    finally:
-        await drill.bring_back()
-    verification = await host.finish()
-    verdict, reasons = drill_verdict(drill.done, verification, plan, drill.gone, drill.unrecovered, host.stopping)
-    return DrillEnded(tuple(drill.done), verification, verdict, tuple(reasons))
+    while len(drill.done) < plan.rounds and not (host.stopping or drill.halted):
+        drill.done.append(replace(await drill.run(len(drill.done) + 1), rolling=bool(plan.members)))
+        host.round_ended(drill.done[-1])
+    verification, faults = await host.finish(drill.skipped)
+    verdict, reasons = drill_verdict(
+        drill.done, verification, plan, drill.gone, drill.unrecovered, host.stopping, faults
+    )
+    limit = limit_finding(drill.done, plan, drill.unrecovered)
+    return DrillEnded(tuple(drill.done), verification, verdict, tuple(reasons), findings=(limit,) if limit else ())
 
 
 class _Rounds:
@@ -117,144 +105,159 @@ class _Rounds:
 
     def __init__(self, host: DrillHost, plan: DrillPlan) -> None:
         self.done: list[DrillRound] = []
+        self.skipped: list[str] = []
+        """Why rounds had no fault."""
+        self.halted = False
         self.gone: str | None = None
-        """The node that did not come back, in a sentence."""
+        """A node that went down through no fault of ours and stayed down, in a sentence."""
         self.unrecovered = 0
-        """Number of rounds in which writes did not recover within the limit."""
+        """Number of rounds in which writes did not resume within the limit."""
         self._host = host
+        self._log = host.tracker.log
         self._plan = plan
-        self._hurt: str | None = None
 
     async def run(self, number: int) -> DrillRound:
         """Run one round."""
+        try:
+            cycle = await self._inject()
+        except FaultRefusedError as error:
+            if not (self._host.stopping or self.gone):
+                self.skipped.append(f"round {number} was skipped: {error}")
+            self.halted = self.halted or bool(self._plan.members)
+            return DrillRound(number, self._plan.rounds, None, False, str(error), None)
+        try:
+            await self._wait(lambda: not cycle.pending, COMMAND_LIMIT_S)
+            resumed = cycle.effect_at is not None and await self._writes_resume(cycle)
+        finally:
+            await self._undo(cycle)
+        back = await self._recovery(cycle)
+        self.halted = cycle.recovered_at is None or (bool(self._plan.members) and not resumed)
+        return self._result(number, cycle, resumed, back)
+
+    async def _inject(self) -> FaultCycle:
+        """Request the round's fault as soon as the cluster is steady; raises FaultRefusedError."""
         host, plan = self._host, self._plan
         began = host.now()
-        await self._wait(lambda: not self._why_not_steady() or self._down_too_long(began) != "", plan.steady_limit_s)
-        if why := self._why_not_steady():
-            self.gone = self._down_too_long(began) or None
-            waited = f"no steady state within {host.now() - began:.0f} s: {why}"
-            return self._unjudged(number, None, "stopped" if host.stopping else waited)
-        leader = host.view.leader
-        if leader is None:
-            return self._unjudged(number, None, "the leader was lost before the fault")
-        try:
-            fault = await host.cause(plan.kind, leader)
-        except FaultRefusedError as error:
-            # A leader that has just fallen silent is not to be hurt now; what is refused in a steady state always is.
-            if not self.done and not self._why_not_steady():
-                raise
-            return self._unjudged(number, None, str(error))
-        self._hurt = leader
-        recovered = await self._recovery(fault)
-        return_s, no_return, back = await self.bring_back()
-        judged = self._judged(number, fault, recovered)
-        return replace(judged, return_s=return_s, no_return=no_return, back=back)
+        while not host.stopping:
+            if not self._why_not_now():
+                target = "the next member" if plan.members else "the leader"
+                await host.tracker.expect(plan.kind, target, [self._target()], by=DRILL_NAME)
+            if not (why := self._why_not_now()) and not host.stopping:
+                self.halted = True  # if it is refused in a steady state, it always will be
+                host.tracker.cause(plan.kind, self._target(), DRILL_NAME)
+                return self._log.cycles[-1]
+            self.gone = self._down_too_long(began)
+            if self.gone or host.now() - began >= plan.steady_limit_s:
+                self.halted = self.gone is not None
+                raise FaultRefusedError(f"no steady state within {host.now() - began:.0f} s: {why}")
+            await host.sleep(_CHECK_EVERY_S)
+        raise FaultRefusedError("stopped")
 
-    def _why_not_steady(self) -> str:
-        return why_not_steady(self._host.view, self._host.writes, self._plan, self._host.now())
+    def _target(self) -> str:
+        leader = self._log.view.leader
+        assert leader is not None
+        restarted = {round_.fault.node for round_ in self.done if round_.fault is not None}
+        return next((node for node in self._plan.members if node not in restarted and node != leader), leader)
 
-    def _down_too_long(self, began: float) -> str:
-        """A node that has not answered for so long in this round that it won't come back, in a sentence; empty if there
-        is none."""
-        now = self._host.now()
-        for node in nodes_down(self._host.view):
-            held = now - max(began, node.since or began)
+    def _why_not_now(self) -> str:
+        unsteady = why_not_steady(self._log.view, self._host.writes, self._plan, self._host.now())
+        return unsteady or quorum_risk(self._log, self._plan.kind, self._target())
+
+    def _down_too_long(self, began: float) -> str | None:
+        for node in nodes_down(self._log.view):
+            held = self._host.now() - max(began, node.since or began)
             if held >= self._plan.down_limit_s:
                 return f"{node.node} did not come back: {STATE_WORDS[node.state]} for {held:.0f} s"
-        return ""
+        return None
 
-    async def _recovery(self, fault: Fault) -> bool:
+    async def _writes_resume(self, cycle: FaultCycle) -> bool:
+        """Wait until the cluster accepts writes without the node; False if it does not, or keeps a slowed leader."""
         host, plan = self._host, self._plan
 
-        def over() -> bool:
-            election = host.election_of(fault)
-            return election is not None and election.first_write_s is not None
+        def election_has(step: str) -> bool:
+            return getattr(host.election_of(cycle.fault), step, None) is not None
 
-        def throughput() -> bool:
-            election = host.election_of(fault)
-            return election is not None and election.recover90_s is not None
+        def resumed() -> bool:
+            if plan.members:
+                down_since = max(cycle.observed.at, cycle.finished_at or host.now())
+                return host.unfinished() is None and (host.writes.settled_until or 0.0) > down_since + DOWN_S
+            return election_has("first_write_s")
 
-        if plan.kind in WORSE_LINKS:
-            # the leader may be kept, which is not a failure and is known soon
-            await self._wait(lambda: over() or host.unfinished() is not None, KEPT_LEADER_S)
-            if not over() and host.unfinished() is None:
-                return False
-        if not await self._wait(over, plan.recovery_limit_s):
-            if not host.stopping:
-                self.unrecovered += 1
+        # The leader may be kept, which is not a failure.
+        if plan.kind in WORSE_LINKS and not await self._wait(
+            lambda: resumed() or host.unfinished() is not None, KEPT_LEADER_S
+        ):
             return False
-        await self._wait(throughput, plan.throughput_limit_s)
+        if not await self._wait(resumed, plan.recovery_limit_s):
+            self.unrecovered += not host.stopping and (host.writes.last_ack or 0.0) < host.now() - DOWN_S
+            return False
+        if host.election_of(cycle.fault) is not None:
+            await self._wait(lambda: election_has("recover90_s"), plan.throughput_limit_s)
         return True
 
-    async def bring_back(self) -> tuple[float | None, str, NodeReturn | None]:
-        """Bring back the node and wait until it has caught up, or until the user stops the drill.
+    async def _undo(self, cycle: FaultCycle) -> None:
+        """Even after a stop, wait for the fault's command: a restart that overtakes it leaves the node down."""
+        deadline = self._host.now() + COMMAND_LIMIT_S
+        while cycle.standing and not cycle.can_undo and self._host.now() < deadline:
+            await self._host.sleep(_CHECK_EVERY_S)
+        if cycle.standing:
+            with suppress(FaultRefusedError):  # a supervisor may still bring it back
+                self._host.tracker.cause(UNDONE_BY[cycle.fault.kind], cycle.node, DRILL_NAME)
 
-        Gives the seconds that it took, None when that is not known; why it stayed away, which `gone` says, too; and
-        what its return cost.
-        """
-        host, node = self._host, self._hurt
-        if node is None:
-            return None, "", None
-        self._hurt = None
-        why, ended = "", None
-        began = host.now()
-        try:
-            ended = next((fault for fault in await host.revive() if fault.node == node), None)
-        except FaultRefusedError as error:
-            why = f" ({error})"
-        began = began if ended is None else ended.at
-        catch_up = CatchUp()
-        while not host.stopping:
-            view = host.view
-            answered = view.node(node).last_answer
-            behind = next((one for one in catch_up.behind(view, {node: began}) if one.node == node), None)
-            # Answers to polls sent before the fault ended are about the time before.
-            if behind is None and answered is not None and answered > began:
-                if ended is None:
-                    return None, "", None
-                left_s = max(COST_LIMIT_S, began + self._plan.return_limit_s - host.now())
-                await self._wait(lambda: (back := host.return_of(ended)) is not None and back.over, left_s)
-                back = host.return_of(ended)
-                total_s = None if back is None else back.total_s
-                return (answered - ended.at if total_s is None else total_s), "", back
-            if host.now() >= began + self._plan.return_limit_s:
-                state = behind.words(host.now(), began) if behind is not None else "no answer since"
-                no_return = f"did not come back: {state}{why}"
-                self.gone = f"{node} {no_return}"
-                return None, no_return, None if ended is None else host.return_of(ended)
-            await host.sleep(_STEP_S)
-        return None, "", None
+    async def _recovery(self, cycle: FaultCycle) -> NodeReturn | None:
+        """Wait until the node has caught up and votes, or is overdue, and then for what its recovery cost."""
+        host, limit_s = self._host, cycle.limits.recovery_s
+        if not await self._wait(lambda: not cycle.open or cycle.ended_at is not None, limit_s) and not host.stopping:
+            why = host.tracker.injector.means.why_not(UNDONE_BY[cycle.fault.kind])
+            cycle.overdue = f"still down after {limit_s:.0f} s" + (f", and {why}" if why else "")
+        await self._wait(lambda: not cycle.recovering, COMMAND_LIMIT_S + 2 * limit_s)
+        ended = early_return(cycle) or cycle.undo
+        if ended is None or cycle.problem:
+            return None
+        if cycle.recovered_at is not None and not cycle.undo_problem:
+            left_s = max(COST_LIMIT_S, ended.at + limit_s - host.now()) if cycle.was_voter else 0.0
+            await self._wait(lambda: (back := host.return_of(ended)) is not None and back.over, left_s)
+        return host.return_of(ended)
 
-    def _judged(self, number: int, fault: Fault, recovered: bool) -> DrillRound:
-        host, plan = self._host, self._plan
-        election = host.election_of(fault) or host.unfinished()
-        if election is not None and election.fault != fault:
+    def _result(self, number: int, cycle: FaultCycle, resumed: bool, back: NodeReturn | None) -> DrillRound:
+        host, fault = self._host, cycle.observed
+        election = host.election_of(cycle.fault) or host.unfinished()
+        if election is not None and election.fault != cycle.fault:
             election = None
-        reason = ""
-        if not recovered:
-            if host.stopping:
-                reason = "stopped"
-            elif election is None and plan.kind in WORSE_LINKS:
-                reason = f"no election within {KEPT_LEADER_S:g} s: the leader was kept despite impaired links"
-            elif election is None:
-                reason = f"no election was seen within {plan.recovery_limit_s:g} s of the fault"
-            else:
-                reason = f"no write was acknowledged within {plan.recovery_limit_s:g} s of the fault"
-        elif election is None:
-            reason = "no election was seen"
-        elif too_uncertain(election):
-            reason = f"too few writes to measure: their outage is known to ± {election.write_uncertainty_s:.1f} s only"
-        until = 0.0
+        reason = self._why_unchecked(cycle, election, resumed)
+        origin, until = fault.at, DOWN_S
         if election is not None:
-            until = max(election.first_write_s or 0.0, election.recover90_s or 0.0)
-        began = fault.at if election is None else election.origin
-        end = min(began + min(until + _AFTER_S, _GRAPH_S), host.now() - WRITES_LAG_S)
-        graph = host.writes.history.per_tenth(began - _BEFORE_S, end)
-        shown = tuple((round(at - began, 3), count) for at, count in graph)
-        return DrillRound(number, plan.rounds, fault, not reason, reason, election, shown)
+            origin, until = election.origin, max(election.first_write_s or 0.0, election.recover90_s or 0.0)
+        end = min(origin + min(until + _AFTER_S, _GRAPH_S), host.now() - WRITES_LAG_S)
+        graph = tuple((round(at - origin, 3), n) for at, n in host.writes.history.per_tenth(origin - _BEFORE_S, end))
+        result = DrillRound(number, self._plan.rounds, fault, not reason, reason, election, graph, back=back)
+        result = replace(result, began=cycle.fault.at, ended=host.now(), was_leader=cycle.was_leader)
+        if failed_to_return(cycle):
+            result = replace(result, no_return=no_return_text(cycle))
+        elif cycle.recovered_at is not None and cycle.caught_up_at is not None and cycle.ended_at is not None:
+            return_s = (back.total_s if back else None) or cycle.caught_up_at - cycle.ended_at
+            votes_s = max(return_s, cycle.recovered_at - cycle.ended_at) if cycle.was_voter else None
+            result = replace(result, return_s=return_s, votes_s=votes_s)
+        if self._plan.members and resumed:
+            windows = [window for window in host.writes.windows if (window.end or 0.0) > cycle.fault.at]
+            downtime_s = sum((window.seconds or 0.0 for window in windows), 0.0)
+            result = replace(result, downtime=(downtime_s, sum((one.uncertainty_s for one in windows), 0.0)))
+        return result
 
-    def _unjudged(self, number: int, fault: Fault | None, reason: str) -> DrillRound:
-        return DrillRound(number, self._plan.rounds, fault, False, reason, None)
+    def _why_unchecked(self, cycle: FaultCycle, election: Election | None, resumed: bool) -> str:
+        plan = self._plan
+        if resumed:
+            if election is None or not too_uncertain(election):
+                return ""
+            return f"too few writes to measure: the downtime is known only to ± {election.write_uncertainty_s:.1f} s"
+        if self._host.stopping:
+            return "stopped"
+        if cycle.effect_at is None:
+            return no_effect_text(cycle)
+        if election is None and plan.kind in WORSE_LINKS:
+            return f"no election within {KEPT_LEADER_S:g} s: the leader was kept despite impaired links"
+        missing = "election was seen" if election is None and cycle.was_leader else "write was acknowledged"
+        return f"no {missing} within {plan.recovery_limit_s:g} s of the fault"
 
     async def _wait(self, condition: Callable[[], bool], seconds: float) -> bool:
         """Wait until the condition holds; False if the time is over or the user stops the drill."""
@@ -262,5 +265,5 @@ class _Rounds:
         while not condition():
             if self._host.stopping or self._host.now() >= until:
                 return False
-            await self._host.sleep(_STEP_S)
+            await self._host.sleep(_CHECK_EVERY_S)
         return True

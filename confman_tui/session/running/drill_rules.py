@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from statistics import median
 
+from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.durability.finding import broken_words
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, FaultKind
 from confman_tui.cluster.states import NO_ANSWER_STATES, STATE_WORDS, WELL_STATES, ClusterView, NodeView
-from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_UNAVAILABLE, ExitReason
+from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE, EXIT_UNJUDGED, ExitReason
+from confman_tui.faults.report import NOT_BACK
+from confman_tui.history.finding import Finding, Status
 from confman_tui.history.write_verdict import Verification
+from confman_tui.results.statistics.drill_rounds import downtimes, summary_of
 from confman_tui.results.verdict import of_writes
 from confman_tui.session.events import DrillRound
 from confman_tui.settings.scenarios import DRILL_NAME
@@ -38,7 +41,6 @@ class DrillPlan:
 
     rounds: int
     kind: FaultKind
-    """KILL, PAUSE or ISOLATE, always of the leader."""
     max_unavailable_s: float | None = None
     """``--max-unavailable``: in no round may writes be impossible for longer."""
     steady_s: float = 3.0
@@ -51,35 +53,37 @@ class DrillPlan:
     """How long to wait for a new leader and an acknowledged write."""
     throughput_limit_s: float = 10.0
     """How long to wait after that for the throughput."""
-    return_limit_s: float = 30.0
-    """``--wait``: how long to wait until the failed node has caught up; then the drill ends."""
+    members: tuple[str, ...] = ()
+    """The members of a rolling restart; empty: each round hits the leader."""
 
 
 def nodes_down(view: ClusterView) -> tuple[NodeView, ...]:
     """The nodes without a valid answer."""
-    return tuple(node for node in view.nodes if node.state in NO_ANSWER_STATES)
+    return tuple(node for node in view.present if node.state in NO_ANSWER_STATES)
 
 
 def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now: float) -> str:
     """Why the state is not steady, in words; empty if it is."""
     names = short_names(node.node for node in view.nodes)
-    for node in view.nodes:
+    for node in view.present:
         if node.state not in WELL_STATES:
             return f"{names[node.node]} is {STATE_WORDS[node.state]}"
     if view.leader is None:
         return view.why_no_leader
-    for node in view.nodes:
+    for node in view.present:
         if node.names_leader != view.leader:
-            return f"{names[node.node]} does not follow {names[view.leader]}"
+            return f"{names[node.node]} does not follow {names.get(view.leader, view.leader)}"
     if view.leader_since is None or now - view.leader_since < plan.steady_s:
-        return f"{names[view.leader]} has led for less than {plan.steady_s:g} s"
+        return f"{names.get(view.leader, view.leader)} has led for less than {plan.steady_s:g} s"
     seconds = max(1, round(plan.steady_s))
     end = now - WRITES_LAG_S
     rates = [writes.history.between(end - back - 1, end - back) for back in range(seconds)]
     mean = sum(rates) / seconds
     if mean < LEAST_RATE:
         return f"too few writes: {mean:.1f} acknowledged per second, at least {LEAST_RATE:g} are needed"
-    if min(rates) < mean * (1 - STEADY_SHARE) or max(rates) > mean * (1 + STEADY_SHARE):
+    # A rolling restart does not compare throughput, so it only needs writes to flow.
+    steady = mean * (1 - STEADY_SHARE) <= min(rates) and max(rates) <= mean * (1 + STEADY_SHARE)
+    if not (min(rates) > 0 if plan.members else steady):
         return f"the rate of writes is unsteady: {min(rates)} to {max(rates)} per second"
     return ""
 
@@ -97,53 +101,52 @@ def drill_verdict(
     gone: str | None = None,
     unrecovered: int = 0,
     stopped: bool = False,
+    faults: Finding | None = None,
 ) -> tuple[str, list[ExitReason]]:
-    """The verdict as one sentence, and why the drill failed (empty if it did not).
+    """The verdict as one sentence, and its reasons (none if the drill passed).
 
-    It fails (exit 4) if a node did not come back or the limit was broken. With a limit, a round that could not be
-    judged also breaks it. Without any judged round there is no success (exit 1). The verification of writes counts as
-    in any other run.
+    Args:
+        gone: a node that went down by itself and did not come back, in a sentence.
+        unrecovered: in how many rounds writes did not resume.
+        faults: whether each fault happened and each node came back.
     """
-    counted = [round_ for round_ in rounds if round_.judged]
-    gaps = [
-        round_.election.without_writes_s
-        for round_ in counted
-        if round_.election is not None and round_.election.without_writes_s is not None
-    ]
-    parts = [f"{len(counted)} of {plan.rounds} rounds checked" + (" (stopped)" if stopped else "")]
-    if gaps:
-        parts.append(f"write downtime median {median(gaps):.2f} s, max {max(gaps):.2f} s")
-    unavailable = _unavailable(rounds, counted, gaps, plan, unrecovered)
-    if plan.max_unavailable_s is not None and not unavailable:
-        parts.append(f"the limit of {plan.max_unavailable_s:g} s held")
-    unavailable += [gone] if gone is not None else []
-    reasons = [ExitReason(EXIT_UNAVAILABLE, f"{DRILL_NAME}: {text}") for text in unavailable]
-    if not counted:
-        reasons.append(ExitReason(EXIT_NO_SUCCESS, f"{DRILL_NAME}: no round could be checked"))
+    progress, *parts = summary_of(rounds)
+    limit, unchecked = limit_finding(rounds, plan, unrecovered), sum(not round_.judged for round_ in rounds)
+    reasons = [finding.reason for finding in (faults, limit) if finding is not None and finding.reason is not None]
+    if gone is not None:
+        reasons.insert(0, ExitReason(EXIT_UNAVAILABLE, gone, NOT_BACK))
+    if limit is not None and limit.reason is None:
+        parts.append(limit.summary)
+    parts += [reason.text for reason in reasons]
+    if unchecked == len(rounds):
+        reasons.append(ExitReason(EXIT_NO_SUCCESS, "no round could be checked", "no round checked"))
+    elif unchecked and not stopped:
+        text = f"{unchecked} of {len(rounds)} rounds could not be checked"
+        incomplete = plan.members and len(rounds) < plan.rounds and not any(reason.code for reason in reasons)
+        reasons.append(ExitReason(EXIT_UNJUDGED if incomplete else EXIT_OK, text, "rounds not checked"))
     if verification is not None:
-        reasons += [replace(one, text=f"{DRILL_NAME}: {one.text}") for one in of_writes(verification)]
-    return "; ".join([*parts, *unavailable, _of_writes(verification)]), reasons
+        reasons += of_writes(verification)
+    sentence = "; ".join([progress + " (stopped)" * stopped, *parts, _of_writes(verification)])
+    return sentence, [replace(reason, text=f"{DRILL_NAME}: {reason.text}") for reason in reasons]
 
 
-def _unavailable(
-    rounds: Sequence[DrillRound],
-    counted: Sequence[DrillRound],
-    gaps: Sequence[float],
-    plan: DrillPlan,
-    unrecovered: int,
-) -> list[str]:
-    """In which rounds the cluster was unavailable for too long, in words; empty if in none."""
-    limit = plan.max_unavailable_s
+def limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered: int) -> Finding | None:
+    """Whether writes resumed, and within ``--max-unavailable``; None if they did and there is no limit. A round that
+    could not be checked fails a limit."""
+    limit, gaps, brief = plan.max_unavailable_s, downtimes(rounds), "unavailable too long"
+    of_all = f"of {len(rounds)} rounds"
     if limit is None:
-        words = f"writes did not come back within {plan.recovery_limit_s:g} s in {unrecovered} rounds"
-        return [words] if unrecovered else []
-    broken = sum(gap > limit for gap in gaps) + unrecovered
-    if broken:
-        return [f"the limit of {limit:g} s was broken in {broken} of {len(rounds)} rounds"]
-    unproven = len(rounds) - len(counted) - unrecovered
-    if unproven or not counted:
-        return [f"that the limit of {limit:g} s holds could not be shown in {unproven} of {len(rounds)} rounds"]
-    return []
+        if not unrecovered:
+            return None
+        text = f"writes did not come back within {plan.recovery_limit_s:g} s in {unrecovered} {of_all}"
+    elif exceeded := sum(gap > limit for gap in gaps) + unrecovered:
+        text = f"the limit of {limit:g} s was exceeded in {exceeded} {of_all}"
+    elif len(gaps) < len(rounds) or not gaps:
+        text = f"the limit of {limit:g} s could not be checked in {len(rounds) - len(gaps)} {of_all}"
+        brief = "downtime limit not checked"
+    else:
+        return Finding(DOWNTIME, Status.PASSED, f"within the limit of {limit:g} s in every round")
+    return Finding(DOWNTIME, Status.FAILED, text, EXIT_UNAVAILABLE, brief)
 
 
 def _of_writes(verification: Verification | None) -> str:

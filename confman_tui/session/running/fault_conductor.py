@@ -1,249 +1,248 @@
-"""Carries out a fault schedule (``--faults``) during a run, each fault at its offset from the run's first request, and
-undoes all faults at the end.
+"""Carries out a fault schedule (``--faults``) during a run, and undoes its faults at the end.
 
-It works on a `FaultHost`, which is the session's cluster and run, or a test's.
+A step starts at its offset from the run's first request, and its duration counts from its observed effect. A step that
+would remove the quorum by accident waits while a node is recovering; if that does not help, the schedule halts.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, Sequence
+from collections import deque
+from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass
-from typing import Protocol
+from math import inf
 
-from confman_tui.cluster.elections import Fault, FaultKind
-from confman_tui.cluster.states import ClusterView
+from confman_tui.cluster.elections import FaultKind
+from confman_tui.core.clock import Clock
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.session.events import Level
+from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.faults.quorum import quorum_risk, unavailable
+from confman_tui.session.events import Level, Phase
+from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.saving.run_faults import BY_SCHEDULE, RunFaults
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import AWAY, UNDONE_BY
-from confman_tui.settings.fault_schedule import ALL, FOLLOWER, LEADER, FaultStep, Schedule
+from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, UNDONE_BY
+from confman_tui.settings.fault_schedule import ALL, FOLLOWER, LEADER, MAJORITY, FaultStep
 
 EXPECTED_S = 1.0
-"""The watch is made alert this many seconds before a fault, so that the fault itself is not delayed."""
-_LOOK_S = 0.01
-"""Seconds between checks whether the run has begun."""
+"""Fast polling starts this many seconds before a fault, so that the fault itself is not delayed."""
+_CHECK_EVERY_S = 0.02
+_GRACE_S = 2.0
+"""How long a step waits for a node that is missing through no fault of ours: one poll may time out by chance."""
 
 
-class FaultHost(Protocol):
-    """What a `FaultConductor` needs."""
+@dataclass(slots=True)
+class _Held:
+    """A fault that the schedule has yet to undo."""
 
-    @property
-    def view(self) -> ClusterView:
-        """The present view of the cluster."""
-
-    @property
-    def began(self) -> float | None:
-        """When the run's first users started; None: not yet."""
-
-    def now(self) -> float:
-        """The program's clock."""
-
-    async def sleep(self, seconds: float) -> None:
-        """Sleep."""
-
-    async def expect(self, kind: FaultKind, target: str, nodes: Sequence[str]) -> None:
-        """Make the watch alert and prepare a fault, on these nodes if nothing changes before it."""
-
-    def cause(self, kind: FaultKind, node: str, amount: float | None) -> Fault:
-        """Cause a fault at once; raises `FaultRefusedError`."""
-
-    def standing(self) -> tuple[Fault, ...]:
-        """All faults that were not undone yet, whatever caused them."""
-
-    def name(self, node: str) -> str:
-        """A node's name for the user."""
-
-    def report(self, text: str) -> None:
-        """Report a fault that could not be caused."""
-
-
-@dataclass(frozen=True, slots=True)
-class _Act:
-    """One action: the beginning or the end of a step."""
-
-    at_s: float
+    cycle: FaultCycle
     step: FaultStep
-    number: int
-    """The step's number in the schedule."""
-    undoes: bool
+    planned_end_s: float
+    at_once: bool = False
+    """Whether ``revive`` or the end of the run has cut it short."""
 
-
-def _acts(schedule: Schedule) -> list[_Act]:
-    """Sorts by time; at the same moment, ends come before beginnings."""
-    acts = [_Act(step.at_s, step, number, False) for number, step in enumerate(schedule)]
-    acts += [_Act(step.ends_s, step, number, True) for number, step in enumerate(schedule) if step.for_s is not None]
-    return sorted(acts, key=lambda act: (act.at_s, not act.undoes, act.number))
+    @property
+    def due(self) -> float:
+        """When to undo it, as far as that is known."""
+        if not (self.cycle.can_undo and self.cycle.standing):
+            return inf
+        began = self.cycle.effect_at or inf
+        if self.cycle.fault.kind not in ENDS_PROCESS:
+            # Polls show a pause or a cut link late or never.
+            began = min(began, self.cycle.finished_at or inf)
+        return -inf if self.at_once else began + (self.step.for_s or inf)
 
 
 class FaultConductor:
     """Carries out the schedule of one run."""
 
-    def __init__(self, host: FaultHost, faults: RunFaults) -> None:
-        """
-        Args:
-            host: the cluster and the run.
-            faults: has the schedule, and records the faults.
-        """
-        self._host = host
+    def __init__(
+        self,
+        tracker: FaultTracker,
+        faults: RunFaults,
+        warn: Callable[[str], None],
+        clock: Clock,
+        sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
+    ) -> None:
+        """``faults`` has the schedule and records what became of its steps."""
+        self._tracker = tracker
+        self._log = tracker.log
         self._faults = faults
-        self._caused: dict[int, list[Fault]] = {}
-        """Faults caused, by the step's number."""
+        self._warn = warn
+        self._now = clock
+        self._sleep = sleep
+        self._steps = deque(faults.schedule)
+        self._held: list[_Held] = []
+        self._obstacle = ""
+        """What the next step is waiting for."""
+        self._halted = False
 
-    async def conduct(self) -> None:
-        """Wait for the run's first request, and carry out each action at its time."""
-        host, acts = self._host, _acts(self._faults.schedule)
-        if acts and acts[0].at_s < EXPECTED_S:
-            await self._expect(acts[0].step)
-        while (began := host.began) is None:
-            await host.sleep(_LOOK_S)
-        for act in acts:
-            due = began + act.at_s
-            if not act.undoes:
-                await self._sleep_until(due - EXPECTED_S)
-                with contextlib.suppress(TimeoutError):
-                    async with asyncio.timeout(max(0.0, due - host.now())):
-                        await self._expect(act.step)
-            await self._sleep_until(due)
-            self._do(act)
+    async def conduct(self, began: Callable[[], float | None]) -> None:
+        """Carry out each step at its time; ``began`` returns when the run's first users started, once they have."""
+        if self._steps and self._steps[0].at_s < EXPECTED_S:
+            await self._expect(self._steps[0])
+        while (origin := began()) is None:
+            await self._sleep(_CHECK_EVERY_S)
+        while self._steps:
+            step = self._steps[0]
+            await self._wait_until(origin + step.at_s - EXPECTED_S)
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(max(0.0, min(origin + step.at_s, self._next_undo()) - self._now())):
+                    await self._expect(step)
+            await self._wait_until(origin + step.at_s)
+            if step.kind is None:
+                self._revive(step)
+            else:
+                await self._inject(step, step.kind)
+            self._steps.popleft()
+        while any(held.cycle.standing and held.planned_end_s < inf for held in self._held):
+            await self._wait_until(self._now() + EXPECTED_S)
 
-    def undo_all(self) -> None:
-        """Undo all faults that are still in force, and report those that can't be undone."""
-        ends_s = self._host.now() - (self._host.began or self._host.now())
-        for number, step in enumerate(self._faults.schedule):
-            self._undo(_Act(ends_s, step, number, True))
+    async def finish(self, *, completed: bool) -> None:
+        """Undo all faults, each once its command has taken effect; ``completed``: the run lasted as long as planned."""
+        ended = self._now()
+        ended_s = ended - (self._faults.began or ended)
+        for step in self._steps:
+            if step.kind is not None and (completed or self._obstacle):
+                self._missed(step.kind, "", step, step.at_s, self._obstacle or "the run ended first")
+            self._obstacle = ""
+        self._steps.clear()
+        for held in self._held:
+            held.at_once, held.planned_end_s = True, min(held.planned_end_s, ended_s)
+            if held.cycle.pending and held.cycle.finished_at is None:
+                self._faults.skipped.append(f"'{held.step}' had not taken effect when the load ended")
+        self._undo_due()
+        while any(held.cycle.standing for held in self._held) and self._now() < ended + COMMAND_LIMIT_S:
+            await self._wait_until(self._now() + _CHECK_EVERY_S)
 
     async def _expect(self, step: FaultStep) -> None:
-        if step.kind is not None:
-            await self._host.expect(step.kind, step.target, self._resolve(step))
+        if step.kind is not None and not self._halted:
+            await self._tracker.expect(step.kind, step.target, self._resolve(step), by=BY_SCHEDULE)
 
-    async def _sleep_until(self, at: float) -> None:
-        if (left := at - self._host.now()) > 0:
-            await self._host.sleep(left)
+    async def _wait_until(self, at: float) -> None:
+        """Sleep, and undo the faults whose time is up meanwhile."""
+        self._undo_due()
+        while (now := self._now()) < at:
+            unknown = any(not held.cycle.can_undo for held in self._held)
+            await self._sleep(min(at, self._next_undo(), now + (_CHECK_EVERY_S if unknown else EXPECTED_S)) - now)
+            self._undo_due()
 
-    def _do(self, act: _Act) -> None:
-        step = act.step
-        if act.undoes:
-            self._undo(act)
-        elif step.kind is None:
-            number = step.number
-            node = self._node(number) if number is not None else None
-            self._bring_back([one for one in self._host.standing() if step.target == ALL or one.node == node], act)
-        else:
-            nodes = self._resolve(step)
-            if not nodes:
-                why = self._host.view.why_no_leader if step.target == LEADER else "no such node is up"
-                self._missed(step.kind, "", act, f"{step.target}: {why} at that moment")
-            self._caused[act.number] = [
-                fault for node in nodes if (fault := self._cause(step.kind, node, act, step.amount)) is not None
-            ]
+    # -- injecting
 
-    def _undo(self, act: _Act) -> None:
-        standing = self._host.standing()
-        self._bring_back([fault for fault in self._caused.pop(act.number, ()) if fault in standing], act)
+    async def _inject(self, step: FaultStep, kind: FaultKind) -> None:
+        if self._halted:
+            self._missed(kind, "", step, step.at_s, "the schedule was halted to keep the quorum")
+            return
+        due = self._now()
+        while obstacle := self._why_wait(step, kind, self._now() - due):
+            if not self._obstacle:
+                self._warn(f"--faults: '{step}' is waiting: {obstacle}")
+            self._obstacle = obstacle
+            await self._wait_until(self._now() + _CHECK_EVERY_S)
+        self._obstacle, nodes = "", self._resolve(step)
+        if not nodes:
+            self._missed(kind, "", step, step.at_s, f"no {step.target} is up")
+        for node in nodes:
+            if risk := self._accident(step, kind, node):
+                self._halted = True
+                self._missed(kind, node, step, step.at_s, risk)
+            elif self._request(kind, node, step, step.at_s):
+                self._held.append(_Held(self._log.cycles[-1], step, inf if step.for_s is None else step.ends_s))
 
-    def _bring_back(self, faults: list[Fault], act: _Act) -> None:
-        """Undo these faults. An action that undoes several faults of a node is done only once."""
-        for kind, node in dict.fromkeys((UNDONE_BY[fault.kind], fault.node) for fault in faults):
-            self._cause(kind, node, act, None)
+    def _why_wait(self, step: FaultStep, kind: FaultKind, waited_s: float) -> str:
+        """Why the step is not possible now but may be soon; empty if waiting is pointless."""
+        view, nodes = self._log.view, self._resolve(step)
+        overrunning = [held.cycle for held in self._held if held.cycle.standing and held.planned_end_s <= step.at_s]
+        returning = {cycle.node for cycle in (*overrunning, *(one for one in self._log.open() if one.recovering))}
+        if not nodes:
+            can_elect = view.membership.spare_votes(set(view.answering) - unavailable(self._log).keys()) >= 0
+            return f"no {step.target} is up" if returning or (step.target == LEADER and can_elect) else ""
+        if step.target == MAJORITY and returning:
+            return "a node is still recovering from an earlier fault"
+        if nodes[0] in returning and (nodes[0] not in view.answering or self._log.standing(nodes[0])):
+            return f"{nodes[0]} is still recovering from an earlier fault"
+        return self._accident(step, kind, nodes[0]) if returning or waited_s < _GRACE_S else ""
 
-    def _cause(self, kind: FaultKind, node: str, act: _Act, amount: float | None) -> Fault | None:
-        try:
-            fault = self._host.cause(kind, node, amount)
-        except FaultRefusedError as error:
-            self._missed(kind, node, act, str(error))
-            return None
-        self._faults.planned(fault, act.step, act.at_s)
-        return fault
-
-    def _missed(self, kind: FaultKind, node: str, act: _Act, why: str) -> None:
-        self._faults.missed(self._host.now(), kind, node, act.step, act.at_s, why)
-        what = f"{kind} {self._host.name(node)} of " if node else ""
-        self._host.report(f"--faults: {what}'{act.step}' was not done: {why}")
-
-    # -- targets
-
-    def _node(self, number: int) -> str | None:
-        nodes = self._host.view.nodes
-        return nodes[number - 1].node if number <= len(nodes) else None
+    def _accident(self, step: FaultStep, kind: FaultKind, node: str) -> str:
+        """Why the fault would remove the quorum although the schedule does not ask for that; empty if it would not."""
+        membership = self._log.view.membership
+        overlapping = {
+            held.cycle.node
+            for held in self._held
+            if held.cycle.standing and held.cycle.fault.kind in AWAY and held.planned_end_s > step.at_s
+        }
+        planned_left = len(membership.voters) - membership.votes({*overlapping, node})
+        asked = step.target == MAJORITY or (overlapping and planned_left < membership.quorum)
+        return "" if asked else quorum_risk(self._log, kind, node)
 
     def _resolve(self, step: FaultStep) -> list[str]:
         """The nodes that a target means at present."""
+        view = self._log.view
         if step.number is not None:
-            node = self._node(step.number)
-            return [node] if node is not None else []
-        view = self._host.view
-        away = {fault.node for fault in self._host.standing() if fault.kind in AWAY}
+            return [node.node for node in view.nodes[step.number - 1 : step.number]]
+        away = {cycle.node for cycle in self._log.standing() if cycle.fault.kind in AWAY}
         leader = [view.leader] if view.leader is not None and view.leader not in away else []
         if step.target == LEADER:
             return leader
-        followers = [node for node in view.answering if node != view.leader and node not in away]
+        voters = [node for node in view.answering if node not in away and view.membership.votes([node])]
+        followers = [node for node in voters if node != view.leader]
         if step.target == FOLLOWER:
             return followers[:1]
-        return [*leader, *followers][: len(view.nodes) // 2 + 1]
+        targets = followers if view.leader_is_unlisted else [*leader, *followers]
+        # The last node is spared if the quorum is lost without it: with one of two voters, for instance.
+        spare_last = step.kind in AWAY and not view.membership.unlisted
+        return targets[: min(view.membership.quorum, len(targets) - spare_last)]
 
+    def _request(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float) -> bool:
+        amount = step.amount if kind is step.kind else None
+        try:
+            request = self._tracker.cause(kind, node, BY_SCHEDULE, amount, keep_quorum=False)  # see `_accident`
+        except FaultRefusedError as error:
+            self._missed(kind, node, step, planned_s, str(error))
+            return False
+        self._faults.planned(request, step, planned_s)
+        return True
 
-class _RunHost:
-    """The session's cluster and the present run. Implements `FaultHost`."""
+    def _missed(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
+        self._faults.missed(self._now(), kind, node, step, planned_s, why)
+        self._warn(f"--faults: '{step}' was {'skipped' if kind is step.kind else 'not undone'}: {why}")
 
-    def __init__(self, session: Session, run: ScenarioRun) -> None:
-        self._session = session
-        self._run = run
-        self._monitor = session.cluster.monitor
-        self._incidents = session.cluster.incidents
+    # -- undoing
 
-    @property
-    def view(self) -> ClusterView:
-        """The present view of the cluster."""
-        return self._monitor.view
+    def _revive(self, step: FaultStep) -> None:
+        cycles = [one for one in self._log.standing() if step.target == ALL or one.node in self._resolve(step)]
+        self._held = [held for held in self._held if held.cycle not in cycles]
+        self._held += [_Held(cycle, step, step.at_s, at_once=True) for cycle in cycles]
+        self._undo_due()
 
-    @property
-    def began(self) -> float | None:
-        """When the run's first users started."""
-        self._run.note_began()
-        return self._run.faults.began
+    def _next_undo(self) -> float:
+        return min((held.due for held in self._held), default=inf)
 
-    def now(self) -> float:
-        """The program's clock."""
-        return self._session.clock()
-
-    async def sleep(self, seconds: float) -> None:
-        """Sleep."""
-        await asyncio.sleep(seconds)
-
-    async def expect(self, kind: FaultKind, target: str, nodes: Sequence[str]) -> None:
-        """Make the watch alert and prepare the fault."""
-        await self._incidents.expect_fault(kind, target, nodes, by=BY_SCHEDULE)
-
-    def cause(self, kind: FaultKind, node: str, amount: float | None) -> Fault:
-        """Cause a fault at once."""
-        return self._incidents.cause_now(kind, node, by=BY_SCHEDULE, amount=amount)
-
-    def standing(self) -> tuple[Fault, ...]:
-        """The faults that were not undone yet."""
-        return self._incidents.injector.standing()
-
-    def name(self, node: str) -> str:
-        """The node's short name."""
-        return self._monitor.names[node]
-
-    def report(self, text: str) -> None:
-        """Show a notice."""
-        self._session.notice(text, Level.WARNING)
+    def _undo_due(self) -> None:
+        for held in tuple(self._held):
+            if held.due <= self._now():
+                self._held.remove(held)
+                self._request(UNDONE_BY[held.cycle.fault.kind], held.cycle.node, held.step, held.planned_end_s)
 
 
 @contextlib.asynccontextmanager
 async def faults_conducted(session: Session, run: ScenarioRun) -> AsyncIterator[None]:
-    """Within this context, the run's fault schedule is carried out; at the end, all its faults are undone in any
-    case."""
+    """Carry out the run's fault schedule within this context, and undo its faults at the end in any case."""
     if not run.faults.schedule:
         yield
         return
-    conductor = FaultConductor(_RunHost(session, run), run.faults)
-    task = asyncio.create_task(conductor.conduct(), name="fault schedule")
+
+    def began() -> float | None:
+        run.note_began()
+        return run.faults.began
+
+    incidents = session.cluster.incidents
+    conductor = FaultConductor(
+        incidents.tracker, run.faults, lambda text: session.notice(text, Level.WARNING), session.clock
+    )
+    task = asyncio.create_task(conductor.conduct(began), name="fault schedule")
     try:
         yield
     finally:
@@ -251,6 +250,16 @@ async def faults_conducted(session: Session, run: ScenarioRun) -> AsyncIterator[
         try:
             await asyncio.wait({task})
         finally:
-            conductor.undo_all()
+            incidents.load_changed()
+            await conductor.finish(completed=run.outcome is not None and not run.outcome.stopped_early)
         if not task.cancelled():
             task.result()  # raises the error that ended it, if any
+
+
+async def wait_for_recovery(session: Session) -> None:
+    """After a run, wait until each node that is meant to come back has done so or is overdue."""
+    tracker = session.cluster.incidents.tracker
+    if (unsettled := tracker.unsettled()) and not session.stop_verifying.is_set():
+        names = " and ".join(dict.fromkeys(tracker.injector.name(cycle.node) for cycle in unsettled))
+        session.phase(Phase.VERIFYING, f"waiting for {names} to recover")
+        await tracker.settle(session.stop_verifying.is_set, COMMAND_LIMIT_S + 2 * session.settings.wait_s)

@@ -1,60 +1,84 @@
-"""Records the faults of one run, with offsets from its first request, for its JSON file."""
+"""The faults of one run, for its JSON file and its verdict."""
 
 from __future__ import annotations
 
-from confman_tui.cluster.elections import Fault
+from collections.abc import Sequence
+from dataclasses import replace
+
+from confman_tui.cluster.elections import Election, Fault
+from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.faults.report import check_faults, failed_to_return
+from confman_tui.history.finding import Finding
 from confman_tui.results.model import CommandRun, RunFault
 from confman_tui.settings.fault_kinds import FaultKind
 from confman_tui.settings.fault_schedule import FaultStep, Schedule
 
 BY_SCHEDULE = "schedule"
-"""The name, in events, of the cause of scheduled faults."""
+"""`Fault.by` of scheduled faults."""
 
 
 class RunFaults:
-    """Used on the session's loop."""
+    """The part of the fault log from the run's creation on, with the schedule. Used on the session's loop."""
 
-    def __init__(self, schedule: Schedule = ()) -> None:
+    def __init__(self, injector: FaultInjector, schedule: Schedule = ()) -> None:
         """``schedule``: the steps of ``--faults`` in this run."""
         self.schedule = schedule
         self.began: float | None = None
         """When the run's first users started; None: not yet."""
-        self._done: list[Fault] = []
+        self.skipped: list[str] = []
+        """A sentence for each fault that was due and never requested."""
+        self._injector = injector
+        self._first_request, self._first_cycle = len(injector.log.requests), len(injector.log.cycles)
         self._planned: dict[Fault, tuple[FaultStep, float]] = {}
         self._missed: list[tuple[float, FaultKind, str, FaultStep, float, str]] = []
 
-    def note(self, fault: Fault) -> None:
-        """Record a fault during the run."""
-        self._done.append(fault)
-
-    def planned(self, fault: Fault, step: FaultStep, planned_s: float) -> None:
-        """Note that a step of the schedule caused the last fault, and its planned offset."""
-        self._planned[fault] = (step, planned_s)
+    def planned(self, request: Fault, step: FaultStep, planned_s: float) -> None:
+        """Note the step that made a request, and its planned offset."""
+        self._planned[request] = (step, planned_s)
 
     def missed(self, at: float, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
-        """Record a step of the schedule that was not possible."""
+        """Record a scheduled fault or undo that was not possible."""
         self._missed.append((at, kind, node, step, planned_s, why))
+        if kind is step.kind:
+            self.skipped.append(f"'{step}' was skipped: {why}")
+
+    def finding(self, elections: Sequence[Election]) -> Finding | None:
+        """Whether each fault happened and each node came back; None without faults."""
+        cycles = self._injector.log.cycles[self._first_cycle :]
+        for cycle in cycles:
+            cycle.in_verdict = failed_to_return(cycle)
+        return check_faults(cycles, self.skipped, elections, self._injector.remedy)
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
-        """All records in order.
-
-        Args:
-            began: when the run's first users started, if that was not noted.
-        """
-        origin = began if self.began is None else self.began
-        found = [self._result(fault, origin) for fault in self._done]
+        """All requests in order; ``began``: when the run's first users started, if that was not noted."""
+        origin, log = began if self.began is None else self.began, self._injector.log
+        cycles = {cycle.fault: cycle for cycle in log.cycles[self._first_cycle :]}
+        found = [self._result(one, cycles.get(one), origin) for one in log.requests[self._first_request :]]
         found += [
             RunFault(kind, node, at - origin, BY_SCHEDULE, step.amount, str(step), planned_s, why)
             for at, kind, node, step, planned_s, why in self._missed
         ]
         return tuple(sorted(found, key=lambda one: one.offset_s))
 
-    def _result(self, fault: Fault, origin: float) -> RunFault:
-        step, planned_s = self._planned.get(fault, (None, None))
-        text = "" if step is None else str(step)
-        command = None
-        if (ran := fault.command) is not None:
-            returned, seen = (None if at is None else at - origin for at in (ran.returned, ran.seen))
-            command = CommandRun(ran.line, returned, seen, ran.problem)
-        done_s = fault.at - origin
-        return RunFault(fault.kind, fault.node, done_s, fault.by, fault.amount, text, planned_s, command=command)
+    def _result(self, request: Fault, cycle: FaultCycle | None, origin: float) -> RunFault:
+        def offset(at: float | None) -> float | None:
+            return None if at is None else at - origin
+
+        step, planned_s = self._planned.get(request, ("", None))
+        result = RunFault(
+            request.kind, request.node, request.at - origin, request.by, request.amount, str(step), planned_s
+        )
+        if (ran := request.command) is not None:
+            problem = ran.problem or ("had no visible effect" if cycle is not None and cycle.problem else "")
+            result = replace(result, command=CommandRun(ran.line, offset(ran.returned), offset(ran.seen), problem))
+        if cycle is None:
+            return result
+        return replace(
+            result,
+            not_done=cycle.problem,
+            effect_s=offset(cycle.effect_at),
+            confirmed_by=cycle.confirmed_by,
+            returned_early_s=offset(cycle.returned_early_at),
+            recovered_s=offset(cycle.recovered_at),
+        )

@@ -133,7 +133,7 @@ class ScenarioRun:
         named = bool(stem) or plan.rate is not None
         self.name = plan.scenario if named else ran_as(plan.scenario, plan.users)
         self.stem = stem or self.name
-        self.faults = RunFaults(schedule)
+        self.faults = RunFaults(cluster.incidents.injector, schedule)
         self.streams = StreamMonitor(plan, cluster.monitor, cluster.client, emit, clock)
         self.settings = settings
         self._engine = engine
@@ -165,7 +165,6 @@ class ScenarioRun:
         match event:
             case FaultCaused(fault):
                 self.note_began()
-                self.faults.note(fault)
                 self._marks.append(fault_mark(fault))
             case ElectionMeasured(election) if len(self.account.elections) > elections:
                 self._marks.append(election_mark(election))

@@ -24,6 +24,8 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, UsageError
 from confman_tui.faults.control import DemoControl
 from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.lifecycle import Limits
+from confman_tui.faults.log import FaultLog
 from confman_tui.faults.users_nodes import UsersNodes
 from confman_tui.load.engine import Engine
 from confman_tui.observer.messages import ObserverOptions
@@ -207,13 +209,15 @@ class Connection:
         return (*serving[first:], *serving[:first])
 
     def _fault_injector(self) -> FaultInjector:
-        nodes, clock, answering, demo = self.nodes, self._clock, self.monitor.answering, self.demo
+        monitor, clock, demo = self.monitor, self._clock, self.demo
         means = self._means = FaultMeans.of(vars(self._settings), demo=demo is not None)
+        limits = Limits(self._settings.wait_s, monitor.facts.longest_election_timeout_s)
+        log = FaultLog(monitor.view, limits, links_in_process=means.demo)
         if demo is not None:
-            return FaultInjector(nodes, demo, answering, means, ended=lambda: demo.ended, clock=clock)
+            return FaultInjector(log, demo, means, ended=lambda: demo.ended, clock=clock)
         logs = paths.needed_folder(paths.state_dir())
-        self._users_nodes = UsersNodes(nodes, means, logs, self.monitor.machine.names.own_name, clock)
-        return FaultInjector(nodes, self._users_nodes, answering, means, clock=clock)
+        self._users_nodes = UsersNodes(self.nodes, means, logs, monitor.machine.names.own_name, clock, log.member_name)
+        return FaultInjector(log, self._users_nodes, means, clock=clock)
 
     # -- what the monitor calls
 
@@ -373,6 +377,8 @@ class Connection:
         """End everything that belongs to it: polls, connections, pauses of nodes, the demo cluster's processes."""
         self.incidents.injector.resume_all()
         if self._users_nodes is not None:
+            for down in self.incidents.tracker.left_down():
+                self._emit(NoticeGiven(Level.WARNING, down.text, self._clock(), calls_for=down.code))
             # while the nodes are still polled, which shows what a command did
             for left in await asyncio.to_thread(self._users_nodes.close):
                 self._emit(NoticeGiven(Level.ERROR, left.sentence, self._clock(), calls_for=EXIT_UNAVAILABLE))

@@ -1,0 +1,63 @@
+"""Tells a leadership transfer from an election after a timeout. No I/O.
+
+Nodes don't report a transfer, so it is inferred: followers wait for an election timeout before they replace a leader,
+and a successor that leads sooner was asked to take over.
+"""
+
+from __future__ import annotations
+
+from confman_tui.cluster.election_cause import Evidence
+from confman_tui.cluster.elections import Election
+from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.settings.fault_kinds import ENDS_PROCESS
+
+WITHIN_S = 0.7
+"""Less than the default election timeout of etcd, and the shortest of Consul, minus a heartbeat."""
+_LEADERLESS_S = 0.2
+"""Nodes that were without a working leader for longer were waiting for a timeout."""
+
+
+def transfer_evidence(known: Evidence, election: Election) -> str:
+    """Why this election was a transfer; empty if it was not, or if nothing shows it."""
+    fault, old_term = election.fault, election.term_before or 0
+    if election.rounds != 1 or election.new_leader == election.old_leader:
+        return ""
+    if fault is not None and (fault.command is None or fault.kind not in ENDS_PROCESS):
+        return ""  # SIGKILL, a pause and a cut link leave no chance to hand over
+    polls = [poll for poll in known.answers.polls if poll.sent >= known.leading_since]
+    answers = [poll for poll in polls if poll.kind is PollKind.ANSWER]
+    before = [poll for poll in answers if poll.term == old_term]
+    led = [poll for poll in before if poll.node == known.old_leader and poll.role == "leader"]
+    taken_over = min((poll.answered for poll in answers if (poll.term or 0) > old_term), default=None)
+    if not led or taken_over is None:
+        return ""
+    last_led = max(poll.sent for poll in led)
+    after = [poll for poll in polls if poll.node == known.old_leader and poll.sent > last_led]
+    closed = min((poll.answered for poll in after if poll.kind in (PollKind.REFUSED, PollKind.RESET)), default=None)
+    recent = [poll for poll in before if poll.sent >= known.stood - known.look_back_s]
+    if last_led > taken_over + _LEADERLESS_S or any(not poll.ready for poll in recent if _long_before(poll, known)):
+        return ""  # it did not know of its successor, or a follower had already given it up
+    quick = taken_over - last_led < WITHIN_S
+    if closed is not None:
+        waited = any(poll.sent > closed + _LEADERLESS_S for poll in before)
+        # etcd closes its client port first, and keeps leading until the open requests have ended.
+        served = _wrote_throughout(known, last_led)
+        return "the old leader handed over and shut down" if served or (quick and not waited) else ""
+    own = [poll for poll in polls if poll.node == known.old_leader and poll.sent >= known.stood - known.look_back_s]
+    responsive = all(poll.kind is PollKind.ANSWER for poll in own)
+    if quick and responsive and known.joined is not None and (election.without_writes_s or 0.0) < WITHIN_S:
+        return "the old leader kept responding and followed its successor at once"
+    return ""
+
+
+def _wrote_throughout(known: Evidence, since: float) -> bool:
+    """Whether writes were acknowledged from then until the new term, with no room for an election timeout."""
+    acknowledged = sorted(
+        at for _, sent, at in known.answers.writes if since + _LEADERLESS_S < sent and at < known.stood - _LEADERLESS_S
+    )
+    return bool(acknowledged) and known.stood - acknowledged[-1] < WITHIN_S
+
+
+def _long_before(poll: Poll, known: Evidence) -> bool:
+    """Whether the poll was sent too early to have seen a transfer in progress."""
+    return known.leading_since + _LEADERLESS_S < poll.sent < known.stood - _LEADERLESS_S

@@ -1,0 +1,250 @@
+"""The life cycle of one fault, whether a key, a schedule or a drill asked for it. No I/O: views carry the time.
+
+requested -> command finished -> effect observed -> undo requested -> recovery observed
+
+The effect may come before the command finishes, or never. A supervisor may bring the node back before the undo.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from enum import Enum, auto
+
+from confman_tui.cluster.caught_up import why_behind
+from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, LINKS, FaultKind
+
+EFFECT_WITHIN_S = 5.0
+"""How long after its command has finished a fault may take to show."""
+SHUTDOWN_WITHIN_S = 20.0
+"""The same for a graceful stop: servers drain their connections first."""
+_AFTER_FAILURE_S = 2.0
+"""The same after a failed command, which may have cut its own connection by doing its job."""
+_LATE_EFFECT_S = 60.0
+"""A process that ends this long after a successful kill or stop command was still ended by us."""
+_SILENT_S = 1.0
+"""A shorter silence may be a busy node and confirms nothing."""
+_SIGNAL_S = 0.1
+"""How long a process may still respond after it was signalled."""
+
+
+class Change(Enum):
+    """A step in a life cycle that users are told about."""
+
+    FINISHED = auto()
+    CONFIRMED = auto()
+    NO_EFFECT = auto()
+    UNDONE = auto()
+    UNDO_FAILED = auto()
+    RETURNED_EARLY = auto()
+    OVERDUE = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Limits:
+    """Time limits in seconds."""
+
+    recovery_s: float = 30.0
+    """``--wait``: for a node to catch up, and then again to regain its vote."""
+    election_timeout_s: float = 3.0
+    """The system's longest. A cut link shows only after it."""
+
+
+@dataclass(slots=True, eq=False)
+class FaultCycle:
+    """One fault on one node. Times are on the program's clock; None: not yet."""
+
+    fault: Fault
+    """The request."""
+    limits: Limits = Limits()
+    was_leader: bool = False
+    was_voter: bool = True
+    finished_at: float | None = None
+    effect_at: float | None = None
+    confirmed_by: str = ""
+    """``polls`` or, for what polls can't show, whatever applied it: ``command`` or ``program``."""
+    problem: str = ""
+    """Why the fault counts as not injected."""
+    undo: Fault | None = None
+    """The latest attempt to undo it, or the kill that superseded it."""
+    undo_problem: str = ""
+    """Why that attempt failed."""
+    undo_applied: bool = False
+    returned_early_at: float | None = None
+    """When the node responded again before we undid the fault."""
+    caught_up_at: float | None = None
+    recovered_at: float | None = None
+    """When it had caught up and, if it was a voter, voted again."""
+    behind: str = ""
+    """Why it has not recovered yet, such as ``not ready``."""
+    overdue: str = ""
+    """The same, once the time limit has passed."""
+    blocked: bool = False
+    """Whether another of our faults prevents the recovery."""
+    in_verdict: bool = False
+    """Whether a run has already failed because the node did not come back."""
+    _unaffected: bool = False
+    """Whether the node carried on at a time when polls would have shown the fault."""
+    _down_at: float | None = None
+    _waiting_since: float = 0.0
+
+    def __post_init__(self) -> None:
+        if self.fault.command is None:
+            self.finished_at = self.effect_at = self.fault.at
+            self.confirmed_by = "program"
+
+    @property
+    def node(self) -> str:
+        """The node's base URL."""
+        return self.fault.node
+
+    @property
+    def observed(self) -> Fault:
+        """The fault with the time of its effect instead of that of the request."""
+        return self.fault if self.effect_at is None else replace(self.fault, at=self.effect_at)
+
+    @property
+    def pending(self) -> bool:
+        """Whether it is still unknown if the fault takes effect."""
+        return self.effect_at is None and not self.problem
+
+    @property
+    def ended_at(self) -> float | None:
+        """When the undo was requested, or the node returned early."""
+        return self.returned_early_at or (None if self.undo is None else self.undo.at)
+
+    @property
+    def open(self) -> bool:
+        """Whether the node may still be affected."""
+        return self.recovered_at is None and not self.problem
+
+    @property
+    def standing(self) -> bool:
+        """Whether the fault still has to be undone: for the first time, or again."""
+        still_down = bool(self.overdue) and self._down_at is not None
+        return self.open and (self.ended_at is None or bool(self.undo_problem) or still_down)
+
+    @property
+    def can_undo(self) -> bool:
+        """Whether an undo would come after the fault. Starting a process that is still running does nothing."""
+        return self.finished_at is not None and not (self.pending and self.fault.kind in ENDS_PROCESS)
+
+    @property
+    def recovering(self) -> bool:
+        """Whether the node is on its way back and worth waiting for."""
+        return self.open and self.ended_at is not None and not (self.overdue or self.blocked)
+
+    def undo_requested(self, undo: Fault, problem: str = "") -> Iterator[Change]:
+        """Record an attempt to undo the fault; ``problem``: why it failed at once."""
+        if self.pending and (command := self.fault.command) is not None:
+            if command.problem or self._unaffected or command.returned is None:
+                yield self._no_effect()
+            else:
+                self.effect_at, self.confirmed_by = command.returned, "command"
+                yield Change.CONFIRMED
+        self.undo, self.undo_problem, self.overdue, self._waiting_since = undo, problem, "", undo.at
+        self.undo_applied = undo.command is None and not problem
+
+    def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[Change]:
+        """Advance by the view after a poll; ``lagging``: the node has not applied the entries that it missed."""
+        command, node = self.fault.command, view.node(self.node)
+        if self.finished_at is None and command is not None and command.returned is not None:
+            self.finished_at = command.returned
+            yield Change.FINISHED
+        if self.ended_at is None:
+            yield from self._observe_effect(view)
+        if self.effect_at is None:
+            return
+        back = False
+        if node.state in NO_ANSWER_STATES:
+            self._down_at = self._down_at or view.at
+        elif self._down_at is not None:
+            self._down_at, back = None, self.fault.kind not in LINKS
+        if self.ended_at is None and self._runs_again(view):
+            self.returned_early_at = self._waiting_since = view.at
+            yield Change.RETURNED_EARLY
+        if self.ended_at is not None:
+            yield from self._observe_undo(view, back)
+            yield from self._observe_recovery(view, self.ended_at, lagging)
+
+    def watched(self, now: float) -> bool:
+        """Whether further views can change anything."""
+        late = self.fault.kind in ENDS_PROCESS and now - self.fault.at < _LATE_EFFECT_S
+        succeeded = self.fault.command is not None and not self.fault.command.problem
+        return self.open or (bool(self.problem) and late and succeeded)
+
+    def _observe_effect(self, view: ClusterView) -> Iterator[Change]:
+        command, kind = self.fault.command, self.fault.kind
+        if self.confirmed_by != "polls" and (seen := self._effect_in(view)) is not None:
+            self.confirmed_by, self.problem = "polls", ""
+            if command is not None:
+                self.effect_at = command.seen = max(seen, self.fault.at)
+                yield Change.CONFIRMED
+        if not self.pending or command is None or self.finished_at is None:
+            return
+        shows_at = self.finished_at + _SIGNAL_S + self.limits.election_timeout_s * (kind in LINKS)
+        self._unaffected = (view.node(self.node).last_answer or 0.0) > shows_at
+        limit_s = SHUTDOWN_WITHIN_S if kind is FaultKind.STOP else EFFECT_WITHIN_S
+        if view.at > shows_at + (_AFTER_FAILURE_S if command.problem else limit_s):
+            yield self._no_effect()
+
+    def _effect_in(self, view: ClusterView) -> float | None:
+        """Since when the view shows the fault."""
+        node = view.node(self.node)
+        since = node.since or view.at
+        replaced = self.was_leader and view.leader not in (None, self.node)
+        if node.state in NO_ANSWER_STATES:
+            return since if node.state is NodeState.REFUSED or replaced or view.at - since >= _SILENT_S else None
+        cut_off = self.fault.kind in LINKS and (self.was_leader or view.leader is not None) and why_behind(view, node)
+        return view.at if cut_off else None
+
+    def _no_effect(self) -> Change:
+        command = self.fault.command
+        assert command is not None
+        failure = command.problem or ("had no visible effect" if command.returned else "did not finish")
+        self.problem = f"the command {failure} (it was: {command.line})"
+        return Change.NO_EFFECT
+
+    def _runs_again(self, view: ClusterView) -> bool:
+        """Whether a node that was killed, stopped or paused responded to a poll sent after that."""
+        if self.fault.kind in LINKS or self.finished_at is None or self.effect_at is None or self._down_at is not None:
+            return False
+        margin_s = 0.0 if self.confirmed_by == "polls" else _SILENT_S
+        return (view.node(self.node).last_answer or 0.0) > self.effect_at + margin_s
+
+    def _observe_undo(self, view: ClusterView, back: bool) -> Iterator[Change]:
+        command = None if self.undo is None else self.undo.command
+        if command is not None and back and command.seen is None:
+            command.seen = view.at
+        if command is None or self.undo_applied:
+            return
+        # A restart command that runs the server in the foreground never finishes.
+        if back or (command.returned is not None and not command.problem):
+            self.undo_applied, self.undo_problem, self._waiting_since = True, "", view.at
+            yield Change.UNDONE
+        elif command.returned is not None and not self.undo_problem:
+            self.undo_problem, self._waiting_since = f"the command {command.problem}", view.at
+            yield Change.UNDO_FAILED
+
+    def _observe_recovery(self, view: ClusterView, ended_at: float, lagging: bool) -> Iterator[Change]:
+        node = view.node(self.node)
+        # A node whose links were cut a moment ago still looks healthy.
+        unproven = self.fault.kind in LINKS and not self.undo_applied and self.confirmed_by != "polls"
+        self.behind = why_behind(view, node) or ("behind the leader's log" if lagging else "")
+        if not self.behind and (self.blocked or unproven or (node.last_answer or 0.0) <= ended_at):
+            self.behind = "not seen to recover"
+        if not self.behind:
+            if self.caught_up_at is None:
+                self.caught_up_at = self._waiting_since = view.at
+            if not self.was_voter or view.membership.votes([self.node]):
+                self.recovered_at, self.overdue = view.at, ""
+                return
+            self.behind = "without a vote"
+        if self.blocked:
+            self._waiting_since = view.at
+        limit_s = min(self.limits.recovery_s, EFFECT_WITHIN_S) if self.undo_problem else self.limits.recovery_s
+        if not self.overdue and view.at - self._waiting_since >= limit_s:
+            self.overdue = f"still {self.behind} after {view.at - ended_at:.0f} s"
+            yield Change.OVERDUE

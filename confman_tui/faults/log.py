@@ -1,0 +1,144 @@
+"""The life cycles of all faults on one cluster, and which of them explains the loss of a leader. No I/O."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator
+
+from confman_tui.cluster.attribution import SLACK_S
+from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.states import ClusterView
+from confman_tui.faults.lifecycle import Change, FaultCycle, Limits
+from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, LINKS, ONE_WAY, UNDONE_BY, WORSE_LINKS, FaultKind
+
+BY_OTHERS = "someone else"
+"""`Fault.by` of an early return: a supervisor such as systemd, or an operator."""
+_RETURN_DISTURBS_S = 5.0
+"""For this long, a node that came back may start an election with its higher term."""
+_DEAF = (FaultKind.ISOLATE, FaultKind.DEAFEN)
+
+
+class FaultLog:
+    """Implements `InjectedFaults`. Changed on the session's loop; other threads may read it."""
+
+    def __init__(self, view: ClusterView, limits: Limits | None = None, *, links_in_process: bool = True) -> None:
+        """``links_in_process``: whether link faults end with a node's process, as on the demo cluster."""
+        self.view = view
+        """The latest view."""
+        self.cycles: list[FaultCycle] = []
+        """In the order of their requests."""
+        self.requests: list[Fault] = []
+        """Every fault and undo that was requested."""
+        self._limits = limits or Limits()
+        self._links_in_process = links_in_process
+        self._watched: list[FaultCycle] = []
+        self._changes: deque[tuple[FaultCycle, Change]] = deque()
+        self._blamed: set[FaultCycle] = set()
+
+    def record(self, request: Fault, problem: str = "") -> None:
+        """Record a fault or an undo; ``problem``: why the undo could not even be started."""
+        if not problem:
+            self.requests.append(request)
+        for cycle in self.standing(request.node):
+            kind = cycle.fault.kind
+            new_process = request.kind is FaultKind.RESTART or (request.kind is FaultKind.KILL and not request.command)
+            superseded = new_process and (self._links_in_process or kind not in LINKS)
+            if superseded or UNDONE_BY[kind] is request.kind:
+                self._changes.extend((cycle, change) for change in cycle.undo_requested(request, problem))
+        if request.kind in UNDONE_BY:
+            node = request.node
+            votes = bool(self.view.membership.votes([node])) or any(one.was_voter for one in self.open(node))
+            self.cycles.append(FaultCycle(request, self._limits, self.view.leader == node, votes))
+            self._watched = [*(one for one in self._watched if one.open or one.node != node), self.cycles[-1]]
+
+    def observe(self, view: ClusterView) -> None:
+        """Advance all life cycles by the view after a poll."""
+        self.view = view
+        if not self._watched:
+            return
+        held = {cycle.node for cycle in self.open() if cycle.ended_at is None and cycle.fault.kind in AWAY}
+        for cycle in self._watched:
+            leaderless = bool(held) and view.leader is None and cycle.node in view.answering
+            cycle.blocked = cycle.node in held or leaderless
+            self._changes.extend((cycle, change) for change in cycle.observe(view))
+        self._watched = [cycle for cycle in self._watched if cycle.watched(view.at)]
+
+    def take_changes(self) -> Iterator[tuple[FaultCycle, Change]]:
+        """The changes that were not taken yet, in order."""
+        while self._changes:
+            yield self._changes.popleft()
+
+    def open(self, node: str | None = None) -> list[FaultCycle]:
+        """The faults from which this node, or any, has not recovered."""
+        return [cycle for cycle in self._watched if cycle.open and node in (None, cycle.node)]
+
+    def standing(self, node: str | None = None) -> list[FaultCycle]:
+        """The faults on this node, or any, that still have to be undone."""
+        return [cycle for cycle in self.open(node) if cycle.standing]
+
+    def member_name(self, node: str) -> str:
+        """A node's name in the cluster's member list; empty if it is not in there."""
+        member = self.view.membership.member(node)
+        return member.name if member is not None and self.view.membership.reported else ""
+
+    def observed(self) -> list[Fault]:
+        """The faults that took effect, at their observed times, and what ended them; in order."""
+        found: list[Fault] = []
+        for cycle in self.cycles:
+            if cycle.effect_at is not None:
+                found += filter(None, (cycle.observed, early_return(cycle), cycle.undo if cycle.undo_applied else None))
+        return sorted(dict.fromkeys(found), key=lambda fault: fault.at)
+
+    # -- InjectedFaults
+
+    @property
+    def isolated(self) -> frozenset[str]:
+        """See `InjectedFaults`."""
+        return frozenset(cycle.node for cycle in self.standing() if cycle.fault.kind in _DEAF)
+
+    def blame(self, old_leader: str, lost: float) -> Fault | None:
+        """See `InjectedFaults`."""
+        active = [cycle for cycle in self.cycles if _in_effect(cycle, lost)]
+        suspects = [cycle for cycle in active if cycle.node == old_leader and cycle not in self._blamed]
+        away = [cycle for cycle in active if cycle.fault.kind in AWAY]
+        membership = self.view.membership
+        if not suspects and len(membership.voters) - membership.votes(one.node for one in away) < membership.quorum:
+            suspects = [cycle for cycle in away[-1:] if cycle not in self._blamed]
+        if not suspects:
+            return None
+        self._blamed.add(suspects[-1])
+        return suspects[-1].fault
+
+    def suspect(self, lost: float) -> str:
+        """See `InjectedFaults`."""
+        for cycle in reversed(self.cycles):
+            kind, ended = cycle.fault.kind, cycle.ended_at
+            if not cycle.problem and ended is not None and 0.0 <= lost - ended < _RETURN_DISTURBS_S:
+                return f"this program had ended the {kind} of a node {lost - ended:.1f} s before"
+            if kind in (*ONE_WAY, *WORSE_LINKS) and _in_effect(cycle, lost):
+                return f"this program was disturbing a node's links ({kind})"
+        return ""
+
+
+def early_return(cycle: FaultCycle) -> Fault | None:
+    """The restart or resume by someone else that ended a fault."""
+    at = cycle.returned_early_at
+    return None if at is None else Fault(UNDONE_BY[cycle.fault.kind], cycle.node, at, BY_OTHERS)
+
+
+def _in_effect(cycle: FaultCycle, at: float) -> bool:
+    """Whether the fault can have cost a leader its leadership at this time."""
+    fault, command = cycle.fault, cycle.fault.command
+    if cycle.problem or (command is not None and command.failed):
+        return False
+    starts = [cycle.effect_at, None if command is None else command.returned]
+    if fault.kind not in (FaultKind.KILL, FaultKind.PAUSE):
+        # These reach the cluster before polls of the node show them: a stopping leader hands over first.
+        starts.append(fault.at)
+    ended = cycle.ended_at
+    if cycle.undo is not None and (cycle.undo.command is not None or cycle.undo_problem):
+        undo_command = cycle.undo.command if cycle.undo_applied else None
+        ended = (undo_command.seen or undo_command.returned) if undo_command else cycle.recovered_at
+    if ended is not None and fault.kind in ENDS_PROCESS:
+        ended += SLACK_S  # a new process does not lead, however soon it was started
+    return any(start is not None and start <= at + SLACK_S for start in starts) and (ended is None or ended >= at)

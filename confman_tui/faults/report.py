@@ -1,0 +1,112 @@
+"""What the life cycles of a run's faults mean for its verdict, and the sentences for them. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+
+from confman_tui.cluster.elections import Election
+from confman_tui.core.errors import EXIT_UNAVAILABLE
+from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.history.finding import Finding, Status
+from confman_tui.settings.fault_kinds import DONE, ENDS_PROCESS, FaultKind
+
+CHECK = "faults"
+NOT_BACK = "node did not come back"
+NOT_INJECTED = "fault not injected"
+Remedy = Callable[[FaultCycle], str]
+"""Says how to bring back the node of a fault; see `FaultInjector.remedy`."""
+
+
+def check_faults(
+    cycles: Sequence[FaultCycle], skipped: Sequence[str], elections: Sequence[Election], remedy: Remedy
+) -> Finding | None:
+    """Whether every fault happened and every node came back; None for a run without faults.
+
+    Args:
+        cycles: the run's faults.
+        skipped: a sentence for each fault that was due and never requested.
+        elections: the run's elections.
+    """
+    if not cycles and not skipped:
+        return None
+    confirmed = sum(cycle.effect_at is not None for cycle in cycles)
+    recovered = sum(cycle.recovered_at is not None for cycle in cycles)
+    requested = len(cycles) + len(skipped)
+    left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.pending}.values()
+    # A missing node comes first: it is usually why later faults were skipped.
+    problems = [(Status.FAILED, NOT_BACK, left_down_text(one, remedy)) for one in left if failed_to_return(one)]
+    missed = [*(no_effect_text(cycle) for cycle in cycles if cycle.effect_at is None), *skipped]
+    problems += [(Status.INCONCLUSIVE, NOT_INJECTED, text) for text in missed]
+    problems += [(Status.WARNING, brief, text) for brief, text in _warnings(cycles, elections)]
+    for cycle in left:
+        if not failed_to_return(cycle):
+            # Whoever pressed the key knows that the node is down.
+            brief = "" if cycle.fault.by == "you" else "node left down" if cycle.standing else "recovery not observed"
+            problems.append((Status.WARNING, brief, left_down_text(cycle, remedy)))
+    status, brief, _ = next((one for one in problems if one[1]), problems[0] if problems else (Status.PASSED, "", ""))
+    counts = f"{confirmed} of {requested} took effect, {recovered} recovered"
+    return Finding(
+        CHECK,
+        status,
+        "; ".join(dict.fromkeys(text for _, _, text in problems)) or counts,
+        EXIT_UNAVAILABLE if status is Status.FAILED else 0,
+        brief,
+        {"requested": requested, "confirmed": confirmed, "recovered": recovered},
+    )
+
+
+def _warnings(cycles: Sequence[FaultCycle], elections: Sequence[Election]) -> Iterator[tuple[str, str]]:
+    for election in elections:
+        if text := graceful_kill_text(election):
+            yield "kill was graceful", text
+    for cycle in cycles:
+        if cycle.returned_early_at is not None:
+            yield "node returned early", early_return_text(cycle)
+
+
+def failed_to_return(cycle: FaultCycle) -> bool:
+    """Whether the node was meant to come back and did not."""
+    return cycle.open and bool(cycle.overdue or cycle.undo_problem)
+
+
+def no_return_text(cycle: FaultCycle) -> str:
+    """``did not come back: still down after 30 s``."""
+    failure = f"{cycle.undo.kind} failed: {cycle.undo_problem}" if cycle.undo and cycle.undo_problem else ""
+    return f"did not come back: {', '.join(filter(None, (cycle.overdue, failure)))}"
+
+
+def left_down_text(cycle: FaultCycle, remedy: Remedy) -> str:
+    """Names a node that has not recovered, with the command that brings it back."""
+    if failed_to_return(cycle):
+        state = no_return_text(cycle)
+    elif cycle.pending:
+        state = f"may have been {DONE[cycle.fault.kind]}"
+    elif cycle.standing:
+        state = "is left down" if cycle.fault.kind in ENDS_PROCESS else f"is still {DONE[cycle.fault.kind]}"
+    else:
+        state = "was not yet seen to recover"
+    advice = remedy(cycle) if cycle.standing else ""
+    return f"{cycle.node} {state}" + (f" ({advice})" if advice else "")
+
+
+def no_effect_text(cycle: FaultCycle) -> str:
+    """Says why a fault counts as not injected."""
+    why = cycle.problem or "the run ended before any effect was seen"
+    return f"{cycle.node} was not {DONE[cycle.fault.kind]}: {why}"
+
+
+def early_return_text(cycle: FaultCycle) -> str:
+    """Says that someone else ended a fault."""
+    after_s = (cycle.returned_early_at or 0.0) - cycle.observed.at
+    who = "a supervisor may have restarted it" if cycle.fault.kind in ENDS_PROCESS else "someone else resumed it"
+    return f"{cycle.node} returned early, {after_s:.1f} s after it was {DONE[cycle.fault.kind]}: {who}"
+
+
+def graceful_kill_text(election: Election) -> str:
+    """The warning about a kill that let the leader hand over; empty for any other election."""
+    if election.fault is None or election.fault.kind is not FaultKind.KILL or not election.transfer:
+        return ""
+    return (
+        f"the kill of {election.fault.node} behaved like a graceful stop, with a leadership transfer: the command "
+        "probably sends SIGTERM, and a crash would cost more"
+    )

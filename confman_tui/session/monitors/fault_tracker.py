@@ -1,0 +1,138 @@
+"""Injects and undoes faults for keys, schedules and drills, and reports each step of their life cycles."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+
+from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.states import ClusterView
+from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, ExitReason
+from confman_tui.faults import report
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.lifecycle import Change, FaultCycle
+from confman_tui.faults.log import early_return
+from confman_tui.faults.return_meter import ReturnMeter
+from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
+from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, HURTING
+
+COMMAND_LIMIT_S = 60.0
+"""More than a command and its effect may take."""
+_KEEP_FAST_EVERY_S = 1.0
+"""Polling slows down when all looks well, as it does while a slow command is on its way."""
+
+
+class FaultTracker:
+    """Used on the session's loop. `FaultCaused` is emitted only for what really happened, with its observed time."""
+
+    def __init__(self, monitor: Monitor, injector: FaultInjector, returns: ReturnMeter, emit: Sink) -> None:
+        self.injector = injector
+        self.log = injector.log
+        self._monitor = monitor
+        self._returns = returns
+        self._emit = emit
+        self._kept_fast_at = 0.0
+
+    async def expect(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
+        """Start polling fast, and prepare a fault on the nodes that ``target`` means at present."""
+        listed = [node for node in nodes if node in self.log.view.membership.endpoints]
+        await asyncio.gather(
+            self._monitor.watch_closely(f"{kind} of {target}, by {by}"),
+            asyncio.to_thread(self.injector.prepare, listed),
+        )
+
+    def cause(
+        self, kind: FaultKind, node: str, by: str, amount: float | None = None, *, keep_quorum: bool = True
+    ) -> Fault:
+        """Request a fault or an undo at once; see `FaultInjector.cause`."""
+        request = self.injector.cause(kind, node, by, amount, keep_quorum=keep_quorum)
+        self._requested(request)
+        return request
+
+    def revive(self, *, by: str) -> None:
+        """Undo all faults.
+
+        Raises:
+            FaultRefusedError: there is none, or one could not be undone (all others were).
+        """
+        done, failed = self.injector.revive(by)
+        for request in done:
+            self._requested(request)
+        if failed:
+            raise FaultRefusedError("; ".join(failed))
+        if not done:
+            raise FaultRefusedError("no node is down, paused or isolated by this program")
+
+    def on_view(self, view: ClusterView) -> None:
+        """A poll ended."""
+        self.log.observe(view)
+        self._report_changes()
+        if view.at - self._kept_fast_at > _KEEP_FAST_EVERY_S and self.unsettled():
+            self._kept_fast_at = view.at
+            self._monitor.observer.sign("a fault or a recovery is in progress")
+
+    def unsettled(self) -> list[FaultCycle]:
+        """The faults whose effect or recovery is still expected."""
+        return [cycle for cycle in self.log.open() if cycle.pending or cycle.recovering]
+
+    async def settle(self, stopped: Callable[[], bool], limit_s: float) -> None:
+        """Wait until each effect and recovery was observed or is overdue."""
+        await self._monitor.wait_for(lambda view: stopped() or not self.unsettled(), limit_s)
+
+    def left_down(self) -> list[ExitReason]:
+        """For the program's end: the nodes whose process we ended and that are not running again."""
+        return [
+            ExitReason(
+                EXIT_UNAVAILABLE if report.failed_to_return(cycle) else EXIT_OK,
+                report.left_down_text(cycle, self.injector.remedy),
+                report.NOT_BACK,
+            )
+            for cycle in self.log.open()
+            if cycle.fault.kind in ENDS_PROCESS and not cycle.in_verdict
+            if cycle.standing or cycle.node not in self.log.view.answering
+        ]
+
+    def _requested(self, request: Fault) -> None:
+        self._report_changes()
+        if request.command is not None:
+            self._notice(f"{request.kind} {self.injector.name(request.node)}: running {request.command.line}")
+        if request.command is None:
+            self._happened(request)
+        elif any(cycle.undo is request for cycle in self.log.open()):
+            self._measure(request)
+
+    def _happened(self, fault: Fault) -> None:
+        self._measure(fault)
+        self._emit(FaultCaused(fault))
+
+    def _measure(self, fault: Fault) -> None:
+        self._returns.fault(fault)
+        if fault.kind not in HURTING:
+            self._monitor.observer.watch_return(fault.node)
+
+    def _report_changes(self) -> None:
+        for cycle, change in self.log.take_changes():
+            fault, name = cycle.fault, self.injector.name(cycle.node)
+            match change:
+                case Change.FINISHED if fault.command is not None and cycle.finished_at is not None:
+                    how = fault.command.problem or f"returned after {cycle.finished_at - fault.at:.2f} s"
+                    self._notice(f"{fault.kind} {name}: the command {how}", warn=bool(fault.command.problem))
+                case Change.CONFIRMED:
+                    self._happened(cycle.observed)
+                case Change.NO_EFFECT:
+                    self._notice(report.no_effect_text(cycle), warn=True)
+                    self.injector.undo_unconfirmed(cycle)
+                case Change.UNDONE if cycle.undo is not None:
+                    self._emit(FaultCaused(cycle.undo))
+                case Change.UNDO_FAILED if cycle.undo is not None:
+                    self._notice(f"{cycle.undo.kind} {name}: {cycle.undo_problem}", warn=True)
+                case Change.RETURNED_EARLY if (returned := early_return(cycle)) is not None:
+                    self._happened(returned)
+                    self._notice(report.early_return_text(cycle), warn=True)
+                case Change.OVERDUE:
+                    self._notice(report.left_down_text(cycle, self.injector.remedy), warn=True)
+
+    def _notice(self, text: str, *, warn: bool = False) -> None:
+        self._emit(NoticeGiven(Level.WARNING if warn else Level.INFO, text, self._monitor.view.at))
