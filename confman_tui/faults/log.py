@@ -59,7 +59,7 @@ class FaultLog:
         held = {cycle.node for cycle in self.open() if cycle.ended_at is None and cycle.fault.kind in AWAY}
         for cycle in self._watched:
             leaderless = bool(held) and view.leader is None and cycle.node in view.answering
-            cycle.blocked = cycle.node in held or leaderless
+            cycle.blocked = cycle.ended_at is not None and (cycle.node in held or leaderless)
             self._changes.extend((cycle, change) for change in cycle.observe(view))
         self._watched = [cycle for cycle in self._watched if cycle.watched(view.at)]
 

@@ -122,8 +122,9 @@ def drill_verdict(
         reasons.append(ExitReason(EXIT_NO_SUCCESS, "no round could be checked", "no round checked"))
     elif unchecked and not stopped:
         text = f"{unchecked} of {len(rounds)} rounds could not be checked"
-        incomplete = plan.members and len(rounds) < plan.rounds and not any(reason.code for reason in reasons)
-        reasons.append(ExitReason(EXIT_UNJUDGED if incomplete else EXIT_OK, text, "rounds not checked"))
+        reasons.append(ExitReason(EXIT_OK, text, "rounds not checked"))
+    if len(rounds) < plan.rounds and not stopped and not any(reason.code for reason in reasons):
+        reasons.append(ExitReason(EXIT_UNJUDGED, f"halted after {len(rounds)} of {plan.rounds} rounds", "halted"))
     if verification is not None:
         reasons += of_writes(verification)
     sentence = "; ".join([progress + " (stopped)" * stopped, *parts, _of_writes(verification)])
