@@ -16,6 +16,7 @@ from confman_tui.settings.command_line import parse
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.setting import (
     BENCH,
+    CAPACITY,
     CLEAN,
     COMPARE,
     DEMO,
@@ -123,12 +124,13 @@ def _run(resolved: Resolved) -> int:
     check_threads(_THREADS + _THREADS_OF_CHILD * (settings.workers + settings.demo * settings.demo_nodes))
     if (
         settings.headless
-        or settings.command in (CLEAN, DRILL, STATUS, SWEEP)
+        or settings.command in (CAPACITY, CLEAN, DRILL, STATUS, SWEEP)
         or (settings.command == WATCH and settings.json)
     ):
         from confman_tui import headless
 
         front_ends = {
+            CAPACITY: headless.run_capacity,
             CLEAN: headless.run_clean,
             DRILL: headless.run_drill,
             SWEEP: headless.run_sweep,

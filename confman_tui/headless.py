@@ -47,6 +47,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
+from confman_tui.session.running.capacity import run_capacity as search_capacity
 from confman_tui.session.running.drill import run_drill as run_session_drill
 from confman_tui.session.running.series import run_series
 from confman_tui.session.running.series import run_sweep as run_session_sweep
@@ -299,6 +300,16 @@ def run_sweep(settings: Settings, make_demo: MakeDemo) -> int:
 
     async def work(session: Session, asked: asyncio.Event) -> None:
         await _with_results(session, settings, lambda: run_session_sweep(session))
+
+    return _run(settings, make_demo, work)
+
+
+def run_capacity(settings: Settings, make_demo: MakeDemo) -> int:
+    """Search for the capacity and print the trials (or JSON). Returns the exit code."""
+
+    async def work(session: Session, asked: asyncio.Event) -> None:
+        wanted = (settings.scenario_names[0], settings.thresholds, settings.step_s)
+        await _with_results(session, settings, lambda: search_capacity(session, *wanted))
 
     return _run(settings, make_demo, work)
 

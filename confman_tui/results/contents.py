@@ -11,7 +11,7 @@ from typing import Any
 
 from confman_tui.results.files.locust_stats import SUFFIX, read_stats
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
-from confman_tui.results.files.series_files import read_series, series_document
+from confman_tui.results.files.series_files import ENDINGS, read_series, series_document
 from confman_tui.results.files.summary import json_document, read_summary
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import ScenarioResult, Series
@@ -21,7 +21,6 @@ from confman_tui.settings import scenarios
 from confman_tui.settings.tiers import TIERS, tier_and_rest
 
 _SUMMARY = "_summary.json"
-_SERIES = ("_users.json", "_payload.json", "-sweep.json")
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +72,7 @@ def load(directory: Path) -> Loaded:
             with _left_out(problems):
                 results[which] = read_stats(directory / name, *which)
     for name in names:
-        if name.endswith(_SERIES):
+        if name.endswith(ENDINGS):
             with _left_out(problems):
                 series.append(read_series(directory / name))
     ordered = sorted(results.values(), key=_place)

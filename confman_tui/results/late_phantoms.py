@@ -49,12 +49,14 @@ def result_with_late(result: ScenarioResult, keys: Sequence[BrokenKey]) -> Scena
 
 def series_with_late(series: Series, stem: str, keys: Sequence[BrokenKey]) -> Series:
     """Add late phantoms to the step of a series whose files have this name."""
+    # a capacity search repeats rates, and a phantom must count once
+    last = {point.value: point for point in series.points}
     points = [
         replace(
             point,
             results=tuple(
                 result_with_late(result, keys)
-                if step_stem(series.kind, result.of_scenario, point.value) == stem
+                if step_stem(series.kind, result.of_scenario, point.value) == stem and point is last[point.value]
                 else result
                 for result in point.results
             ),

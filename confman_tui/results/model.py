@@ -19,6 +19,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.generator_use import GeneratorUse
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.load.saturation import GeneratorBound
+from confman_tui.results.capacity import Capacity
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads
 
@@ -396,6 +397,10 @@ class SeriesKind(StrEnum):
     """Bytes of a value."""
     ENTRIES = "entries"
     """Entries on the cluster."""
+    RATE = "rate"
+    """Requests per second of an open loop."""
+    CAPACITY = "capacity"
+    """The same, chosen by a search: not in order, and some more than once."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -425,3 +430,11 @@ class Series:
     files: tuple[str, ...] = ()
     run_id: str = ""
     """Id of its folder; empty if it has none."""
+    capacity: Capacity | None = None
+    """Only for `SeriesKind.CAPACITY`."""
+
+    @property
+    def title(self) -> str:
+        """``write-10u against users``."""
+        names = ", ".join(self.scenarios)
+        return f"capacity of {names}" if self.capacity is not None else f"{names} against {self.kind}"

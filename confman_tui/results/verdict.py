@@ -28,6 +28,7 @@ from confman_tui.core.errors import (
     exit_code_of,
 )
 from confman_tui.history.write_verdict import Verification
+from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series, ThresholdState
 from confman_tui.results.statistics.repeats import runs_of
@@ -160,12 +161,33 @@ def of_writes(verification: Verification) -> Iterator[ExitReason]:
     return filter(None, [durability_finding(verification).reason])
 
 
+def of_trial(result: ScenarioResult) -> list[ExitReason]:
+    """What a capacity search takes from the verdict on a trial. Overloading the cluster is its purpose."""
+    expected = [EXIT_OK, EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND]
+    expected += [EXIT_UNJUDGED] * (result.outcome.requests == result.outcome.failures)
+    return [reason for reason in verdict_of(result).reasons if reason.code not in expected]
+
+
+def of_capacity(series: Series, found: Capacity) -> Iterator[ExitReason]:
+    """The reasons of a capacity search itself."""
+    yield from (ExitReason(EXIT_THRESHOLD, text) for text in found.unmet)
+    if found.rps is None and not series.stopped_early:
+        measured = found.failing is not None and not found.generator_bound
+        yield ExitReason(EXIT_THRESHOLD if measured else EXIT_UNJUDGED, found.sentence, "no rate sustained")
+    elif found.generator_bound:
+        yield ExitReason(EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK, found.sentence, BOUND)
+    elif found.cut_short:
+        yield ExitReason(EXIT_OK, found.cut_short, "stopped early" if series.stopped_early else "limit not found")
+
+
 def _of_series(series: Series) -> Iterator[ExitReason]:
     for point in series.points:
         for result in point.results:
-            for reason in verdict_of(result).reasons:
+            for reason in of_trial(result) if series.capacity else verdict_of(result).reasons:
                 yield replace(reason, text=f"{result.name} at {point.value:,}: {reason.text}", word=word_of(reason))
-    if series.stopped_early:
+    if series.capacity is not None:
+        yield from of_capacity(series, series.capacity)
+    elif series.stopped_early:
         yield ExitReason(
             EXIT_OK, f"stopped early, after {len(series.points)} of {len(series.wanted)} steps", "stopped early"
         )

@@ -217,6 +217,8 @@ class ScenarioEnded:
     """A scenario's figures are final and its files are written."""
 
     result: ScenarioResult
+    trial: bool = False
+    """Whether it belongs to a capacity search, where failed thresholds are expected."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_ORDER, EXIT_UNWRITTEN, ExitReason, exit_code_of
 from confman_tui.results.late_phantoms import late_reason
-from confman_tui.results.verdict import verdict_of
-from confman_tui.session.events import DrillEnded, Event, LateWritesFound, NoticeGiven, ScenarioEnded
+from confman_tui.results.verdict import of_capacity, of_trial, verdict_of
+from confman_tui.session.events import DrillEnded, Event, LateWritesFound, NoticeGiven, ScenarioEnded, SeriesEnded
 from confman_tui.settings.scenarios import DRILL_NAME
 
 _ON_THEIR_OWN = (EXIT_OK, EXIT_INTERRUPTED, EXIT_UNWRITTEN)
@@ -53,10 +53,12 @@ class ExitReasons:
                         self._reasons.pop(reason, None)
                 self._repeated = [
                     ExitReason(one.code, f"{result.name}: {one.text}")
-                    for one in verdict_of(result).reasons
+                    for one in (of_trial(result) if event.trial else verdict_of(result).reasons)
                     if one.code not in _ON_THEIR_OWN
                 ]
                 self._note(self._repeated)
+            case SeriesEnded(series) if series.capacity is not None:
+                self._note(one for one in of_capacity(series, series.capacity) if one.code)
             case DrillEnded():
                 self._note(ExitReason(one.code, one.text) for one in event.reasons if one.code not in _ON_THEIR_OWN)
             case NoticeGiven(calls_for=code) if code:

@@ -11,8 +11,21 @@ from confman_tui.settings.fault_kinds import ROLLING_RESTART
 from confman_tui.settings.fault_means import FLAGS, UNDOING, FaultMeans
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
+from confman_tui.settings.options.load import CAPACITY_SCENARIO, TRIAL_S
 from confman_tui.settings.origins import Draft, Origin, Rank
-from confman_tui.settings.setting import BENCH, DEMO, DRILL, EXPORT, MONITORING, REPORT, RUNS, STATUS, SWEEP, WORKER
+from confman_tui.settings.setting import (
+    BENCH,
+    CAPACITY,
+    DEMO,
+    DRILL,
+    EXPORT,
+    MONITORING,
+    REPORT,
+    RUNS,
+    STATUS,
+    SWEEP,
+    WORKER,
+)
 from confman_tui.settings.workload_file import load_workload
 from confman_tui.systems import CONFMAN, ETCD
 
@@ -44,6 +57,7 @@ def make_consistent(draft: Draft) -> None:
         UsageError: two settings contradict each other, or one needs another that is missing.
     """
     _settle_workload(draft)
+    _settle_capacity(draft)
     _settle_scenarios(draft)
     _settle_read_only(draft)
     _settle_cluster(draft)
@@ -71,7 +85,7 @@ def _settle_read_only(draft: Draft) -> None:
         if draft.typed("namespace"):
             raise UsageError("--namespace needs --read-only: this program writes only to its own namespaces")
         return
-    if draft.command != BENCH:
+    if draft.command not in (BENCH, CAPACITY):
         values["read_only"] = False  # set in the file or the environment, and meant for other runs
         return
     if not values["namespaces"]:
@@ -96,6 +110,22 @@ def _settle_workload(draft: Draft) -> None:
     if draft.rank("workload") >= draft.rank("scenario"):
         named = draft.values["scenario_names"] if draft.rank("workload") is draft.rank("scenario") else ()
         draft.values["scenario_names"] = (*named, custom.name)
+
+
+def _settle_capacity(draft: Draft) -> None:
+    """A capacity search has one scenario, no faults, and its own defaults."""
+    if draft.command != CAPACITY:
+        return
+    values, names = draft.values, draft.values["scenario_names"]
+    if len(names) != 1 or names[0].lower() in scenarios.GROUPS:
+        _refuse(draft, ["scenario"], "{flag}: a capacity search takes one scenario or one --workload")
+        values["scenario_names"] = (CAPACITY_SCENARIO,)
+    for name in ("users", "rate", "faults"):
+        if not draft.typed(name):
+            draft.use_default(name, Rank.DEFAULT, "default of capacity")
+    if draft.rank("step") is Rank.DEFAULT:
+        values["step_s"] = TRIAL_S
+        draft.origins["step"] = Origin(Rank.DEFAULT, "default of capacity", f"{TRIAL_S:g}s")
 
 
 def _settle_scenarios(draft: Draft) -> None:
@@ -198,17 +228,17 @@ def _settle_series(draft: Draft) -> None:
     """A single value of ``users`` or ``payload`` applies to each run; several are the steps of a series."""
     values = draft.values
     _settle_steps(draft, "users", "user_steps")
+    _settle_steps(draft, "rate", "rate_steps")
     _settle_steps(draft, "payload", "payload_steps")
     if draft.command == SWEEP:
         # A sweep always measures one user in a closed loop, whatever is set for other runs.
         values["users"] = values["rate"] = None
-    if not (values["user_steps"] or values["payload_steps"]):
+    steps = {"users": "user_steps", "rate": "rate_steps", "payload": "payload_steps"}
+    varied = [draft.source(name) for name, field in steps.items() if values[field]]
+    if not varied:
         return
-    if values["user_steps"] and values["payload_steps"]:
-        raise UsageError(
-            f"{draft.source('users')} and {draft.source('payload')} both name several values; a series changes one of "
-            "them, so give only one"
-        )
+    if len(varied) > 1:
+        raise UsageError(f"{varied[0]} and {varied[1]} both name several values; a series changes only one of them")
     if values["user_steps"]:
         values["users"] = None
         if values["rate"] is not None:
@@ -234,7 +264,7 @@ def _settle_seed(draft: Draft) -> None:
 def _settle_steps(draft: Draft, name: str, steps: str) -> None:
     setting = BY_NAME[name]
     given = draft.values[setting.field] or ()
-    if len(given) > 1 and draft.command in (*MONITORING, DRILL, SWEEP):
+    if len(given) > 1 and draft.command in (*MONITORING, CAPACITY, DRILL, SWEEP):
         if draft.typed(name):
             raise UsageError(f"--{name}: a {draft.command} takes one value; several make a series of runs")
         # A series set in the environment or the file does not apply here.
@@ -256,15 +286,18 @@ def _check_bench(draft: Draft) -> None:
         _refuse(draft, _DRILL_FLAGS, "{flag} is for drills: the drill command, or the TUI, where a key starts one")
     if results_only:
         _refuse(draft, _FLAGS_OF_A_RUN, "--results-only only shows saved results and runs nothing, so leave {flag} out")
-    if headless and not (values["user_steps"] or values["payload_steps"]):
-        _refuse(draft, ["step"], "{flag} is the length of a step: it needs --users or --payload with several values")
+    if headless and not (values["user_steps"] or values["rate_steps"] or values["payload_steps"]):
+        _refuse(draft, ["step"], "{flag} is the length of a step: it needs several --users, --rate or --payload")
     if headless:
+        _refuse(draft, ["max-rate"], "{flag} limits a capacity search: it needs the command capacity, or the TUI")
         _refuse(draft, ["entries"], "{flag} needs the command sweep, or the TUI")
 
 
 def _check_flags_that_need_another(draft: Draft) -> None:
     values = draft.values
-    if (values["headless"] if draft.command == BENCH else draft.command in (DRILL, SWEEP)) and not values["demo"]:
+    if (values["headless"] if draft.command == BENCH else draft.command in (CAPACITY, DRILL, SWEEP)) and not values[
+        "demo"
+    ]:
         _refuse(draft, _DEMO_FLAGS, "{flag} needs --demo")
     if draft.command == WORKER and values["master"] is None:
         raise UsageError("a worker needs --master HOST:PORT, the address that its master names")

@@ -10,6 +10,7 @@ from confman_tui.core.errors import EXIT_CODES
 from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.setting import (
     BENCH,
+    CAPACITY,
     CLEAN,
     DRILL,
     EXPORT,
@@ -33,12 +34,23 @@ _OF_EXPORT = {
     "output": "file of the recording; -: stdout (default: replay.cast in the run's folder)",
 }
 """Likewise for ``export``."""
+_OF_CAPACITY = {
+    "scenario": "whose requests to send (default: write-10u)",
+    "threshold": "such as 'write.p(99)<20ms' (default: p99 < 50 ms)",
+    "step": "length of a trial (default: 10s)",
+    "rate": "rate of the first trial (default: 100)",
+    "users": "concurrent requests (default: as the rate needs, up to 256)",
+    "warmup": "unmeasured seconds before each trial, at least 1",
+    "repeat": "number of searches, for compare (default: 1)",
+}
+"""Likewise for ``capacity``."""
 _MOST_USED = {
     BENCH: (
         *("demo", "nodes", "api-key", "tier", "headless", "scenario", "users", "duration", "payload", "rate"),
         *("faults", "threshold", "label", "output-dir", "json"),
     ),
     DRILL: ("demo", "nodes", "api-key", "allow-faults", "fault", "rounds", "max-unavailable", "label", "json"),
+    CAPACITY: ("demo", "nodes", "scenario", "workload", "threshold", "step", "max-rate", "workers", "label", "json"),
     SWEEP: ("demo", "nodes", "api-key", "entries", "payload", "duration", "repeat", "label", "json"),
 }
 """The settings that ``--help`` shows for commands with many, in this order."""
@@ -86,7 +98,7 @@ def help_text(command: str, *, everything: bool = False) -> str:
         summary = SUBCOMMANDS[command]
         formatter.write_usage(f"{PROGRAM} {command}", f"[flags] {WORDS.get(command, '')}".rstrip(), prefix="usage: ")
         formatter.write(f"\n{summary[0].upper()}{summary[1:]}.\n")
-    groups = [("most used", [_brief(BY_NAME[name]) for name in short])] if short else _groups(command)
+    groups = [("most used", [_brief(BY_NAME[name], command) for name in short])] if short else _groups(command)
     if command == BENCH:
         groups.insert(len(short), ("commands", list(SUBCOMMANDS.items())))
     width = min(_FLAG_WIDTH, max(len(left) for _, rows in groups for left, _ in rows))
@@ -108,7 +120,9 @@ def _groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:
     ]
 
 
-def _brief(setting: Setting) -> tuple[str, str]:
+def _brief(setting: Setting, command: str) -> tuple[str, str]:
+    if command == CAPACITY and setting.name in _OF_CAPACITY:
+        return _row(setting, command)
     return f"{setting.flag} {setting.metavar}".rstrip(), _BRIEFLY.get(setting.name, setting.help)
 
 
@@ -121,6 +135,8 @@ def _row(setting: Setting, command: str) -> tuple[str, str]:
         text += " that is removed (default: all)"
     elif command == CLEAN and setting.name == "yes":
         text = "remove the data; without this flag, only show what would be removed"
+    elif command == CAPACITY and setting.name in _OF_CAPACITY:
+        text = _OF_CAPACITY[setting.name]
     elif command == RUNS and setting.name in _OF_RUNS:
         text = _OF_RUNS[setting.name]
     elif command == EXPORT and setting.name in _OF_EXPORT:

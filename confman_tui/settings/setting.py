@@ -11,12 +11,13 @@ from confman_tui.settings import values
 
 BENCH, DEMO, CLEAN, DRILL, SWEEP, WORKER = "bench", "demo", "clean", "drill", "sweep", "worker"
 RUNS, COMPARE, REPORT, REPLAY, EXPORT = "runs", "compare", "report", "replay", "export"
-STATUS, WATCH = "status", "watch"
+CAPACITY, STATUS, WATCH = "capacity", "status", "watch"
 """The commands: the benchmark itself (no word on the command line), and the subcommands."""
 SUBCOMMANDS = {
     DEMO: "run the demo cluster alone, in the foreground, until ^C",
     CLEAN: "remove what the benchmark left in a cluster",
     DRILL: "fail the leader repeatedly under load, and measure each election",
+    CAPACITY: "find the highest request rate that meets a latency threshold",
     SWEEP: "measure reads and writes at increasing key counts",
     STATUS: "print a cluster's health and members once; read-only",
     WATCH: "monitor a cluster's health and elections (read-only)",
@@ -40,7 +41,7 @@ WORDS = {
 BENCH_ONLY = frozenset({BENCH})
 BENCH_OR_DRILL = frozenset({BENCH, DRILL})
 BENCH_OR_SWEEP = frozenset({BENCH, SWEEP})
-MAKES_LOAD = frozenset({BENCH, DRILL, SWEEP})
+MAKES_LOAD = frozenset({BENCH, CAPACITY, DRILL, SWEEP})
 WATCHES = MAKES_LOAD | {WATCH}
 MONITORING = frozenset({STATUS, WATCH})
 """Read-only commands that need no leader."""

@@ -104,8 +104,10 @@ def _called(key: _Key) -> str:
 def _by_key(store: RunStore, families: Families, runs: Sequence[StoredRun]) -> dict[_Key, list[StoredRun]]:
     """The runs with their repeats and steps, each once, by their key."""
     whole: dict[str, Manifest] = {}
+    # Two searches try different rates, so only their results are compared.
+    searches = {run.id for run in runs if run.manifest.objective}
     for run in runs:
-        if run.id not in whole:
+        if run.id not in whole and run.manifest.parent not in searches:
             whole |= {one.id: one for one in _expanded(families, run.manifest)}
     found: dict[_Key, list[StoredRun]] = {}
     numbers: dict[tuple[str, str, int | None], int] = {}
@@ -126,7 +128,7 @@ def _by_key(store: RunStore, families: Families, runs: Sequence[StoredRun]) -> d
 
 
 def _expanded(families: Families, run: Manifest) -> Iterator[Manifest]:
-    if run.kind not in ("series", "sweep"):
+    if run.kind not in ("series", "sweep") or run.objective:
         yield from families.together(run)
         return
     steps = families.steps(run)

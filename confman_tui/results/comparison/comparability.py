@@ -46,6 +46,7 @@ _MUST_AGREE: dict[str, _Property] = {
     "tier": lambda run: run.tier or None,
     "users": lambda run: None if run.users is None else f"{run.users:,}",
     "rate": _rate,
+    "objective": lambda run: run.objective or "none",
     "payload": lambda run: _bytes(run.payload_bytes),
     "kind of payload": lambda run: run.payload_kind,
     "--reads": lambda run: run.reads,

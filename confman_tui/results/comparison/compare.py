@@ -69,7 +69,7 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
         notes.append(
             f"the elections are of different faults ({_faults(before)} against {_faults(after)}): not compared"
         )
-    if not _is_drill(before):
+    if not (_is_drill(before) or before.manifests[0].objective):
         notes += _left_out(metrics)
     compared = judged(metrics, *([sample.figures for sample in side.samples] for side in (before, after)))
     if any(one.verdict is Verdict.TOO_FEW for one in compared):
@@ -83,7 +83,7 @@ def _check(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
     if twice := {run.id for run in old} & {run.id for run in new}:
         raise UsageError(f"{min(twice)} is on both sides; a run can't be compared with itself")
     for run in (*old, *new):
-        if run.manifest.kind in ("series", "sweep"):
+        if run.manifest.kind in ("series", "sweep") and not run.manifest.objective:
             raise UsageError(f"{run.id} is a {run.manifest.kind}: its steps can be compared, each with another run")
     drills = [run for run in (*old, *new) if run.manifest.kind == "drill"]
     others = [run for run in (*old, *new) if run.manifest.kind != "drill"]
@@ -97,7 +97,7 @@ def _pooled(runs: Sequence[StoredRun]) -> _Pooled:
     pooled, left_out = _Pooled(), list[str]()
     for run in sorted(runs, key=lambda one: one.manifest.started):
         try:
-            (_add_drill if run.manifest.kind == "drill" else _add_scenario)(pooled, run)
+            {"drill": _add_drill, "series": _add_capacity}.get(run.manifest.kind, _add_scenario)(pooled, run)
         except UsageError as error:
             if len(runs) == 1:
                 raise
@@ -131,6 +131,18 @@ def _add_scenario(pooled: _Pooled, run: StoredRun) -> None:
     pooled.notes += _weak_points(run.id, result)
     if result.verification is not None:
         pooled.lost += result.verification.lost + result.verification.diverged
+
+
+def _add_capacity(pooled: _Pooled, run: StoredRun) -> None:
+    series = run.series()
+    if series is None or (found := series.capacity) is None or not series.points:
+        raise UsageError(f"{run.id} has no results: it was aborted")
+    results = [point.results[0] for point in series.points]
+    pooled.manifests.append(run.manifest)
+    figures = {"capacity_rps": found.rps or 0}
+    pooled.samples.append(Sample(figures, run.manifest.started, results[0].entries_before, not series.stopped_early))
+    pooled.notes += [f"{run.id}: {found.sentence}"] * (found.at_least or not found.confirmed)
+    pooled.lost += sum(one.verification.lost + one.verification.diverged for one in results if one.verification)
 
 
 def _add_drill(pooled: _Pooled, run: StoredRun) -> None:

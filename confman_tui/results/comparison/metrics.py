@@ -56,6 +56,7 @@ def _latencies(kind: str) -> tuple[Metric, ...]:
 
 
 THROUGHPUT = Metric("rps", "throughput", Unit.PER_SECOND, LEAST, more_is_better=True, method=Method.WELCH)
+CAPACITY = Metric("capacity_rps", "capacity", Unit.PER_SECOND, LEAST_OF_TAIL, more_is_better=True, method=Method.WELCH)
 FAILED = Metric("failed", "failed", Unit.SHARE, LEAST_OF_FAILURES)
 OF_ALL = _latencies("")
 OF_READS = _latencies("reads")
@@ -67,7 +68,7 @@ ELECTIONS = tuple(
     )
     for name, words in _STEPS.items()
 )
-METRICS = (THROUGHPUT, *OF_ALL, *OF_READS, *OF_WRITES, FAILED, *ELECTIONS)
+METRICS = (CAPACITY, THROUGHPUT, *OF_ALL, *OF_READS, *OF_WRITES, FAILED, *ELECTIONS)
 """All metrics in the order of display."""
 
 Figures = Mapping[str, float | None]

@@ -7,8 +7,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from confman_tui.results.capacity import Capacity
 from confman_tui.results.files.environment import circumstances
-from confman_tui.results.files.formats import DAMAGE, from_json, read_json, write_json, write_rows
+from confman_tui.results.files.formats import DAMAGE, from_json, read_json, to_json, write_json, write_rows
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import result_fields, scenario_document, verdict_document
 from confman_tui.results.formatting import iso, rounded
@@ -18,6 +19,8 @@ from confman_tui.results.statistics.series_shape import knee_of, slope_of
 from confman_tui.results.tables.series_table import verdict_of
 from confman_tui.settings import Settings
 
+ENDINGS = ("_users.json", "_payload.json", "_rate.json", "_capacity.json", "-sweep.json")
+"""Of the JSON file of each kind of series."""
 _COLUMNS = (
     *("series", "value", "scenario", "start", "users", "payload_bytes", "entries_before", "runs", "seconds"),
     *("requests", "failures", "rps", "rps_ci95_low", "rps_ci95_high", "p50_us", "p95_us", "p99_us"),
@@ -39,6 +42,7 @@ def series_document(series: Series) -> dict[str, Any]:
         "step_s": rounded(series.step_s, 3),
         "wanted": list(series.wanted),
         "stopped_early": series.stopped_early,
+        **(_capacity(series.capacity) if series.capacity is not None else {}),
         "knee": _knee(series),
         "slopes": _slopes(series) if series.kind is SeriesKind.ENTRIES else {},
         "verdict": "; ".join(verdict_of(series)),
@@ -50,6 +54,20 @@ def series_document(series: Series) -> dict[str, Any]:
         "files": list(series.files),
         "run_id": series.run_id,
     }
+
+
+def _capacity(found: Capacity) -> dict[str, Any]:
+    details = {
+        "objective": found.objective,
+        "unit": found.unit,
+        "at_least": found.at_least,
+        "confirmed": found.confirmed,
+        "failing_rps": found.failing.rate if found.failing is not None else None,
+        "cut_short": found.cut_short,
+        "unmet": list(found.unmet),
+        "trials": [to_json(trial) for trial in found.trials],
+    }
+    return {"capacity_rps": found.rps, "capacity": details}
 
 
 def _knee(series: Series) -> dict[str, Any] | None:

@@ -6,6 +6,7 @@ import json
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
+from statistics import median_low
 from typing import Any
 
 from confman_tui import __version__
@@ -44,6 +45,9 @@ def json_document(
     }
     if series:
         document["series"] = list(series)
+    searches = [one for one in series if "capacity_rps" in one]
+    if len({tuple(one["scenarios"]) for one in searches}) == 1:
+        document["capacity_rps"] = median_low(one["capacity_rps"] or 0 for one in searches) or None
     if problems:
         document["problems"] = list(problems)
     return document

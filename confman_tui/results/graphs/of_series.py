@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Point, Unit
+from confman_tui.results.graphs.of_capacity import capacity_graphs
 from confman_tui.results.model import ScenarioResult, Series, SeriesKind
 from confman_tui.results.statistics.repeats import spreads, typical
 from confman_tui.results.statistics.series_shape import knee_of, slope_of
@@ -20,6 +21,8 @@ def series_graphs(series: Series) -> list[Graph]:
     """Throughput and latency of a series over users or payloads; of a sweep, each scenario's latencies."""
     if not series.points:
         return []
+    if series.capacity is not None:
+        return capacity_graphs(series, series.capacity)
     if series.kind is SeriesKind.ENTRIES:
         return [graph for name in series.scenarios if (graph := _cost(series, name)) is not None]
     name = series.scenarios[0]

@@ -104,7 +104,7 @@ def _figures(result: ScenarioResult | None) -> list[Table]:
 
 def _name(data: RunData) -> str:
     if data.series is not None:
-        return one_line(f"{', '.join(data.series.scenarios)} against {data.series.kind}", 120)
+        return one_line(data.series.title, 120)
     if data.drill is not None:
         return "election drill"
     return one_line(data.result.name if data.result is not None else data.kind, 60)
@@ -118,7 +118,7 @@ def _elections(data: RunData) -> tuple[Election, ...]:
 
 def _thresholds(data: RunData) -> list[tuple[str, ThresholdResult]]:
     """The run's thresholds, each with its step of a series."""
-    if data.series is not None:
+    if data.series is not None and data.series.capacity is None:
         kind = data.series.kind
         return [
             (f"{result.name}, {value_words(kind, point.value)}", one)

@@ -22,7 +22,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
-from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResult, ThresholdState
+from confman_tui.results.model import DrillEnded, ScenarioResult, Series, ThresholdResult, ThresholdState
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.tables.series_table import value_words
 from confman_tui.results.thresholds.words import failure_words
@@ -96,6 +96,8 @@ def _parts(run: RunData) -> list[tuple[str, list[TestCase]]]:
         thresholds = run.drill.thresholds or (run.result.thresholds if run.result is not None else ())
         cases = [_threshold(one, duration) for one in thresholds]
         return [("drill", [*cases, _rounds(run.drill), *_checks(run.drill)])]
+    if run.series is not None and run.series.capacity is not None:
+        return [(run.series.scenarios[0], [_capacity(run.series)])]
     if run.series is not None:
         kind = run.series.kind
         return [
@@ -114,6 +116,13 @@ def _rounds(drill: DrillEnded) -> TestCase:
     if broken:
         case.result = [Failure("; ".join(broken), "unavailable")]
     return case
+
+
+def _capacity(series: Series) -> TestCase:
+    """One case for a whole search, since some of its trials are meant to fail."""
+    case, verdict = TestCase("capacity"), verdict_of(series)
+    case.system_out = _text(series.capacity.sentence if series.capacity else "")
+    return _failed(case, verdict.reasons[0]) if verdict.exit_code else case
 
 
 def _cases(result: ScenarioResult) -> list[TestCase]:

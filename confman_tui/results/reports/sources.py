@@ -12,6 +12,7 @@ from confman_tui.results.account import Account
 from confman_tui.results.cluster_events import ClusterEvent
 from confman_tui.results.files.event_lines import EventLines, LineDecoder
 from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.files.series_files import ENDINGS
 from confman_tui.results.files.timeline_rows import Timeline, read_timeline
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import ScenarioResult
@@ -23,7 +24,7 @@ from confman_tui.results.verdict import CUT_OFF, Verdict
 from confman_tui.results.watch_words import watch_headline
 
 _T = TypeVar("_T")
-_SERIES_FILES = ("users.json", "payload.json", "sweep.json")
+_SERIES_FILES = tuple(ending[1:] for ending in ENDINGS)
 
 
 def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:

@@ -26,7 +26,7 @@ def knee_of(series: Series) -> SeriesPoint | None:
     (`curve.knee_of_growth`); of payloads, up to which size costs little (`curve.knee_of_decline`). None without one,
     and for entries, whose cost is given as a slope."""
     points = whole_points(series)
-    if series.kind is SeriesKind.ENTRIES or not points:
+    if series.kind not in (SeriesKind.USERS, SeriesKind.PAYLOAD) or not points:
         return None
     values = [float(point.value) for point in points]
     rates = [typical_rps(point) for point in points]

@@ -52,7 +52,7 @@ def list_runs(store: RunStore, settings: Settings) -> str:
 
 def _listed(runs: Sequence[Manifest]) -> list[str]:
     """Ids are never cut, since they are meant to be copied."""
-    lines = Table("", ("run", "label", *FIGURES), list(map(_row, runs)), texts=2).lines(sys.maxsize)
+    lines = Table("", ("run", "label", "cluster", *FIGURES), list(map(_row, runs)), texts=3).lines(sys.maxsize)
     return [
         f"{line}  {one_line(state, 60)}" for line, state in zip(lines, ("verdict", *map(state_of, runs)), strict=True)
     ]
@@ -60,7 +60,7 @@ def _listed(runs: Sequence[Manifest]) -> list[str]:
 
 def _row(run: Manifest) -> tuple[str, ...]:
     figures = (written(getattr(run.figures, field)) for field, written in FIGURES.values())
-    return one_line(run.id, 200), one_line(run.label, 20), *figures
+    return one_line(run.id, 200), one_line(run.label, 20), one_line(run.cluster.name, 40), *figures
 
 
 def state_of(run: Manifest) -> str:
@@ -111,7 +111,7 @@ def kept_table(run: StoredRun) -> Table:
     made_on = [f"{machine.cores} cores" if machine.cores else "", machine.model, memory, machine.kernel]
     fsync = {None: "", True: "with fsync", False: "without fsync"}[cluster.fsync]
     what = [
-        "demo cluster" if cluster.demo else "",
+        "demo cluster" if cluster.demo else cluster.context,
         fsync,
         f"{cluster.system} {cluster.server_version}".strip(),
         *cluster.nodes,

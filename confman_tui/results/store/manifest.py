@@ -65,6 +65,13 @@ class Cluster(msgspec.Struct, frozen=True, kw_only=True):
     """What the nodes are. Runs that don't say it are Confman's."""
     consistency: str = ""
     """What reads asked for; empty where the nodes decide."""
+    context: str = ""
+    """Its name in the settings file (``--context``)."""
+
+    @property
+    def name(self) -> str:
+        """For lists of runs: ``demo``, its context, or its first endpoint."""
+        return "demo" if self.demo else self.context or min(self.nodes, default="").partition("://")[2]
 
 
 class Figures(msgspec.Struct, frozen=True, kw_only=True):
@@ -132,6 +139,8 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     poll_timeout_s: float | None = None
     faults: str = ""
     """The fault schedule in the form of ``--faults``; empty if there was none."""
+    objective: str = ""
+    """What a capacity search demanded, in words; empty for any other run."""
     watch: Watch | None = None
     versions: dict[str, str] = {}
     """Versions of the program and of packages that may affect the figures."""

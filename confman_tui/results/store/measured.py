@@ -68,10 +68,14 @@ def figures_of(result: ScenarioResult) -> Figures:
 
 def series_figures(series: Series) -> Figures:
     """The headline figures of a series: only sums over its steps, since throughput and latencies belong to the
-    steps."""
+    steps. A capacity search has those of the rate that it found."""
     results = [result for point in series.points for result in point.results]
     verified = [one.verification for one in results if one.verification is not None and one.verification.judged]
+    found = series.capacity
+    best = results[found.best_trial] if found is not None and found.best_trial is not None else None
     return Figures(
+        rps=best.rate if best is not None else None,
+        p99_us=best.outcome.p99_us if best is not None else None,
         requests=sum(one.outcome.requests for one in results),
         failed=sum(one.outcome.failures for one in results),
         elections=sum(not held.stalled for one in results for held in one.elections),

@@ -17,7 +17,7 @@ from confman_tui.core.processes import started_at
 from confman_tui.results.files.drill_files import read_drill
 from confman_tui.results.files.formats import DAMAGE, read_json
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
-from confman_tui.results.files.series_files import read_series
+from confman_tui.results.files.series_files import ENDINGS, read_series
 from confman_tui.results.files.summary import read_summary
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
@@ -88,7 +88,7 @@ class StoredRun:
         """
         if self.manifest.kind not in ("series", "sweep"):
             return None
-        for kind in ("users.json", "payload.json", "sweep.json"):
+        for kind in (ending[1:] for ending in ENDINGS):
             if (path := self._path_or_none(kind)) is not None:
                 return read_series(path)
         return None

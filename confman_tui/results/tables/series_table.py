@@ -12,6 +12,7 @@ from confman_tui.results.statistics.repeats import runs_of, typical, values_of
 from confman_tui.results.statistics.series_shape import knee_of, slope_of, typical_rps, whole_points
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table
+from confman_tui.results.tables.rate_table import rates_sentence, trials_table
 from confman_tui.results.tables.run_tables import half_width
 from confman_tui.results.thresholds.words import threshold_line
 from confman_tui.settings.values import size_words
@@ -24,12 +25,18 @@ def value_words(kind: SeriesKind, value: int) -> str:
     """A step's value with its unit: ``50 users``, ``100 KB``, ``5,000 entries``."""
     if kind is SeriesKind.PAYLOAD:
         return size_words(value)
+    if kind in (SeriesKind.RATE, SeriesKind.CAPACITY):
+        return f"{value:,}/s"
     one, many = ("user", "users") if kind is SeriesKind.USERS else ("key", "keys")
     return f"{value:,} {one if value == 1 else many}"
 
 
 def verdict_of(series: Series) -> list[str]:
     """The result of the series in sentences: its knee, or the slope of each scenario."""
+    if series.capacity is not None:
+        return [series.capacity.sentence]
+    if series.kind is SeriesKind.RATE:
+        return [rates_sentence(series)]
     if series.kind is SeriesKind.ENTRIES:
         return [line for name in series.scenarios if (line := _slope_line(series, name))]
     points, knee = whole_points(series), knee_of(series)
@@ -109,12 +116,15 @@ def text_bar(share: float, width: int = _BAR) -> str:
 
 def series_table(series: Series) -> str:
     """The series as text of at most 100 columns: a row and a bar per step, what it shows, the verdict on the writes."""
-    blocks = [f"{', '.join(series.scenarios)} against {series.kind} · {series.step_s:g} s each · tier {series.tier}"]
+    blocks = [f"{series.title} · {series.step_s:g} s each · tier {series.tier}"]
     for name in series.scenarios:
         if len(series.scenarios) > 1:
             blocks.append(name)
         blocks.append(steps_table(series, name).text() or "nothing was measured")
     results = [result for point in series.points for result in point.results]
+    if series.capacity is not None:
+        last = (*finding_lines(results), *series.capacity.unmet, *verdict_of(series))
+        return "\n".join([*blocks, *map(wrapped, last)])
     lines = [*verdict_of(series), *noise_lines(series), *finding_lines(results)]
     for point in series.points:
         for result in point.results:
@@ -143,6 +153,8 @@ def _threshold_lines(series: Series) -> list[str]:
 
 def steps_table(series: Series, name: str) -> Table:
     """A row and a bar for each step of one of its scenarios."""
+    if series.capacity is not None:
+        return trials_table(series, series.capacity)
     of_entries = series.kind is SeriesKind.ENTRIES
     drawn = "p50_us" if of_entries else "rps"
     pairs = [(point, result) for point in series.points for result in point.results if result.name == name]

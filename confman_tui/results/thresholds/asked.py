@@ -7,9 +7,10 @@ from collections.abc import Iterable, Sequence
 from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse
 from confman_tui.results.thresholds.metrics import Family, Of, kinds_of
+from confman_tui.results.thresholds.objective import applies
 from confman_tui.settings import Rank, Resolved, Settings
 from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, SWEPT, names, ran_as
-from confman_tui.settings.setting import BENCH, DRILL, SWEEP, WATCH
+from confman_tui.settings.setting import BENCH, CAPACITY, DRILL, SWEEP, WATCH
 from confman_tui.settings.workload import Workload
 
 _SETTING = "threshold"
@@ -44,6 +45,9 @@ def check(resolved: Resolved) -> None:
         return
     chosen = chosen_of(settings)
     for threshold in asked:
+        typed_for_capacity = settings.command == CAPACITY and origin.rank is Rank.FLAG
+        if typed_for_capacity and not applies(threshold, settings.scenario(chosen[0])):
+            raise UsageError(f"{source}: a capacity search of {chosen[0]} has no results for '{threshold}'")
         scenario = threshold.scenario
         if scenario is None:
             continue
@@ -78,6 +82,8 @@ def chosen_of(settings: Settings) -> tuple[str, ...]:
         return (DRILL_NAME,)
     if settings.command == SWEEP:
         return SWEPT
+    if settings.command == CAPACITY:
+        return settings.scenario_names
     return settings.scenario_names if settings.command == BENCH and settings.headless else every_run(settings)
 
 

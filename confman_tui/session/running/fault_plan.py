@@ -32,7 +32,7 @@ def check_faults(settings: Settings) -> None:
         return
     lengths: list[float | None] = [None]
     if settings.headless:
-        steps = bool(settings.user_steps or settings.payload_steps)
+        steps = bool(settings.user_steps or settings.rate_steps or settings.payload_steps)
         own = settings.duration_s or (settings.step_s if steps else None)
         lengths = [own or settings.scenario(name).duration_s for name in settings.scenario_names]
     for length in lengths:

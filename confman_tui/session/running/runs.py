@@ -19,6 +19,7 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.previous_run import KeptRun
 from confman_tui.results.statistics.repeats import combined
 from confman_tui.results.thresholds.asked import asked_of, for_run
+from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
 from confman_tui.session.running.canary import write_canaries
 from confman_tui.session.running.conclusion import conclude
@@ -60,6 +61,11 @@ class Step:
     """Prepares the data before each of its runs."""
     faults: bool = True
     """Whether ``--faults`` applies to it."""
+    rate: float | None = None
+    warmup_s: float | None = None
+    """None: as in the settings."""
+    objective: tuple[Threshold, ...] = ()
+    """For a trial of a capacity search: replaces the thresholds of the settings. A trial runs once."""
 
 
 def settings_here(session: Session) -> Settings:
@@ -78,7 +84,9 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
     settings, dataset, rate = session.settings, session.cluster.dataset, session.settings.rate
     payload_bytes = (step.payload_bytes if step is not None else None) or settings.payload_bytes
     payload_bytes = max(scenario.workload.sizes(payload_bytes))
-    if rate is None and not settings.user_steps:
+    if step is not None and step.rate is not None:
+        rate = step.rate
+    elif rate is None and not settings.user_steps:
         rate = scenario.rate
     timeout_s = session.cluster.request_timeout_s
     if settings.request_timeout_s is None:
@@ -103,7 +111,7 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
         api_key=session.cluster.secret,
         access=replace(session.cluster.found.access, account=session.cluster.client.account),
         rate=rate,
-        warmup_s=settings.warmup_s,
+        warmup_s=(step.warmup_s if step is not None else None) or settings.warmup_s,
         workers=settings.workers + settings.expect_workers,
         reads=Reads(settings.reads),
         writes=Reads(settings.writes) if settings.writes is not None else None,
@@ -126,7 +134,7 @@ async def run_scenario(session: Session, scenario: Scenario, step: Step | None =
     name = scenario.name if plan.rate is not None else ran_as(scenario.name, plan.users)
     kept = KeptRun(settings_here(session), name) if step is None else None
     done: ScenarioResult | None = None
-    for number in range(1, session.settings.repeat + 1):
+    for number in range(1, _repeats(session, step) + 1):
         run = await _prepare(session, scenario, step, number)
         if run is None:
             break
@@ -140,10 +148,14 @@ async def run_scenario(session: Session, scenario: Scenario, step: Step | None =
         done = run.save(whole if kept is None else kept.compared(whole), latest if number > 1 else None)
         if step is None:
             session.keep_result(done)
-        session.emit(ScenarioEnded(done))
+        session.emit(ScenarioEnded(done, trial=step is not None and bool(step.objective)))
         if done.aborted:
             break
     return done
+
+
+def _repeats(session: Session, step: Step | None) -> int:
+    return 1 if step is not None and step.objective else session.settings.repeat
 
 
 async def _prepare(session: Session, scenario: Scenario, step: Step | None, number: int) -> ScenarioRun | None:
@@ -165,13 +177,13 @@ async def _prepare(session: Session, scenario: Scenario, step: Step | None, numb
         session.notice(f"{scenario.name} starts in a few seconds: waiting for fast polling to end")
         await cluster.monitor.wait_until_calm(CALM_WITHIN_S, session.stopping)
     plan = plan_for(session, scenario, step)
-    run = await new_run(session, plan, step.stem if step is not None else "", schedule_of(session, plan, step))
+    run = await new_run(session, plan, step, schedule_of(session, plan, step))
     if session.stopping() or not await run.streams.start(session.stop_asked):
         return None
     session.phase(Phase.RUNNING, scenario.name)
     if run.faults.schedule:
         session.notice(schedule_words(session.settings, run.faults.schedule))
-    announce(session, run, number=number, runs=settings.repeat, step=step.label if step is not None else "")
+    announce(session, run, number=number, runs=_repeats(session, step), step=step.label if step is not None else "")
     return run
 
 
@@ -184,7 +196,7 @@ def schedule_of(session: Session, plan: RunPlan, step: Step | None = None) -> Sc
     return faults_of_run(session.settings, nodes=len(cluster.nodes), demo=cluster.demo is not None, ends_s=ends_s)
 
 
-async def new_run(session: Session, plan: RunPlan, stem: str = "", schedule: Schedule = ()) -> ScenarioRun:
+async def new_run(session: Session, plan: RunPlan, step: Step | None = None, schedule: Schedule = ()) -> ScenarioRun:
     """Prepare the workers and count the entries. The run itself begins with `Engine.run`. Returns soon after a stop,
     for which the caller must check. Raises UsageError if its writes would not fit into the cluster."""
     await session.wait_for_workers()
@@ -202,8 +214,8 @@ async def new_run(session: Session, plan: RunPlan, stem: str = "", schedule: Sch
         session.cluster,
         session.emit,
         session.clock,
-        stem=stem,
-        thresholds=thresholds,
+        stem=step.stem if step is not None else "",
+        thresholds=step.objective if step is not None and step.objective else thresholds,
         schedule=schedule,
         space=space,
     )

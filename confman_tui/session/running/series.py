@@ -6,8 +6,9 @@ finished steps count.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
+from typing import Any
 
 from confman_tui.core.errors import EXIT_UNWRITTEN, ClusterError, UsageError
 from confman_tui.results.files.output_folder import ResultsError
@@ -21,6 +22,7 @@ from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import Step, plan_for, run_scenario, settings_here
 from confman_tui.session.session import Session
 from confman_tui.session.target.existing_data import refuse_writes
+from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import SWEPT, Scenario
 from confman_tui.settings.setting import SWEEP
 from confman_tui.settings.volume import Volume
@@ -52,15 +54,17 @@ class EntriesInTheWayError(UsageError):
         self.seeded = seeded
 
 
-class _Keeper:
+class SeriesKeeper:
     """Collects a series' steps; saves and reports the series at its end, in every case."""
 
-    def __init__(self, session: Session, series: Series) -> None:
+    def __init__(self, session: Session, series: Series, manifest: Mapping[str, Any] | None = None) -> None:
+        """``manifest``: further fields of its ``run.json``."""
+        self._manifest = manifest
         self._session = session
         self.series = series
 
-    def __enter__(self) -> _Keeper:
-        run_id = self._session.keeping.begin_series(self.series, settings_here(self._session))
+    def __enter__(self) -> SeriesKeeper:
+        run_id = self._session.keeping.begin_series(self.series, settings_here(self._session), self._manifest)
         self.series = replace(self.series, run_id=run_id)
         return self
 
@@ -112,7 +116,7 @@ async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioRe
     for name in names:
         if session.stopping():
             break
-        if session.settings.user_steps or session.settings.payload_steps:
+        if _varied(session.settings)[1]:
             await _run_steps(session, session.settings.scenario(name))
             continue
         result = await run_scenario(session, session.settings.scenario(name))
@@ -123,7 +127,7 @@ async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioRe
 
 
 async def _run_steps(session: Session, scenario: Scenario) -> None:
-    """Run one scenario at each number of users, or at each payload, of the settings.
+    """Run one scenario at each number of users, rate or payload of the settings.
 
     If the scenario writes, each run begins with the seeded data: costs grow with the number of entries, and the steps
     must differ only in one value. If it reads, and the steps are payloads, the data is seeded again with values of that
@@ -134,12 +138,11 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
     """
     settings = session.settings
     session.check_volume(scenario_names=(scenario.name,))
-    of_users = bool(settings.user_steps)
-    kind = SeriesKind.USERS if of_users else SeriesKind.PAYLOAD
-    wanted = settings.user_steps or settings.payload_steps
+    kind, wanted = _varied(settings)
+    of_payloads = kind is SeriesKind.PAYLOAD
     length = settings.duration_s or settings.step_s
     tier = session.cluster.dataset.tier.name
-    with _Keeper(session, Series(kind, (scenario.name,), tier, length, wanted, ())) as keeper:
+    with SeriesKeeper(session, Series(kind, (scenario.name,), tier, length, wanted, ())) as keeper:
         for value, step in _steps(session, scenario).items():
             if session.stopping():
                 break
@@ -150,25 +153,34 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
             if result.aborted:
                 break
     dataset = session.cluster.dataset
-    if not of_users and dataset.seeded_bytes != dataset.usual_bytes and not session.stopping():
+    if of_payloads and dataset.seeded_bytes != dataset.usual_bytes and not session.stopping():
         session.phase(Phase.SEEDING, f"{value_words(kind, dataset.usual_bytes)} again")
         await dataset.reseed(dataset.usual_bytes)
+
+
+def _varied(settings: Settings) -> tuple[SeriesKind, tuple[int, ...]]:
+    """What the settings vary, and its values; none if they ask for no series."""
+    if settings.user_steps:
+        return SeriesKind.USERS, settings.user_steps
+    if settings.rate_steps:
+        return SeriesKind.RATE, settings.rate_steps
+    return SeriesKind.PAYLOAD, settings.payload_steps
 
 
 def _steps(session: Session, scenario: Scenario) -> dict[int, Step]:
     """The steps of the series that the settings ask for, by their values; empty if they ask for none."""
     settings = session.settings
-    of_users = bool(settings.user_steps)
-    kind = SeriesKind.USERS if of_users else SeriesKind.PAYLOAD
-    wanted = settings.user_steps or settings.payload_steps
+    kind, wanted = _varied(settings)
+    of_payloads = kind is SeriesKind.PAYLOAD
     return {
         value: Step(
-            label=_label(number, len(wanted), "" if of_users else value_words(kind, value)),
+            label=_label(number, len(wanted), value_words(kind, value) if of_payloads else ""),
             stem=step_stem(kind, scenario.name, value),
             duration_s=settings.duration_s or settings.step_s,
-            users=value if of_users else settings.users,
-            payload_bytes=None if of_users else value,
-            prepare=_fresh(session, scenario) if of_users else _sized(session, scenario, value),
+            users=value if kind is SeriesKind.USERS else settings.users,
+            rate=value if kind is SeriesKind.RATE else None,
+            payload_bytes=value if of_payloads else None,
+            prepare=_sized(session, scenario, value) if of_payloads else _fresh(session, scenario),
         )
         for number, value in enumerate(wanted, start=1)
     }
@@ -241,7 +253,7 @@ async def _sweep(session: Session) -> None:
     sizes = settings.entries
     length = settings.duration_s or SWEEP_S
     tier = session.cluster.dataset.tier.name
-    with _Keeper(session, Series(SeriesKind.ENTRIES, SWEPT, tier, length, sizes, ())) as keeper:
+    with SeriesKeeper(session, Series(SeriesKind.ENTRIES, SWEPT, tier, length, sizes, ())) as keeper:
         try:
             held, left_out, too_many = 0, list[str](), ""
             # Entries of earlier runs in these namespaces would be counted here, but removed before the first writes.

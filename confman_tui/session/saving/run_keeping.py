@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, Protocol
 
@@ -66,7 +67,7 @@ class RunKeeping:
         """The recording of the latest run; None after its end."""
         self._series: Recording | None = None
         """The folder of the series or sweep in progress."""
-        self._group = ""
+        self._series_group = self._group = ""
         """Id of the first of the repeated runs in progress."""
 
     async def look_around(self) -> None:
@@ -142,14 +143,17 @@ class RunKeeping:
 
     # -- series
 
-    def begin_series(self, series: Series, settings: Settings) -> str:
+    def begin_series(self, series: Series, settings: Settings, fields: Mapping[str, Any] | None = None) -> str:
         """Create the folder of a series or sweep; runs until its end are its steps. Returns its id; empty if the folder
         can't be created."""
         self._end_run()
         sweep = series.kind is SeriesKind.ENTRIES
         name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"
         more = {"of_scenario": "" if sweep else series.scenarios[0], "duration_s": None, "reads": settings.reads}
-        folder = self._new_folder("sweep" if sweep else "series", name, settings, more)
+        folder = self._new_folder("sweep" if sweep else "series", name, settings, {**more, **(fields or {})})
+        if folder is not None and folder.manifest.repeats > 1:
+            self._series_group = folder.id if folder.manifest.repeat == 1 else self._series_group
+            self._update(folder, group=self._series_group)
         self._series = self._recording(folder)
         return folder.id if folder is not None else ""
 

@@ -46,6 +46,7 @@ def manifest_for(
         cluster=Cluster(
             nodes=cluster.nodes,
             entry=cluster.entry,
+            context=(settings.context or "") if cluster.demo is None else "",
             demo=cluster.demo is not None,
             fsync=cluster.fsync,
             system=cluster.system.facts.title,

@@ -7,7 +7,7 @@ from functools import partial
 
 from confman_tui.settings import values
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_SWEEP, CLEAN, MAKES_LOAD, setting
+from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_SWEEP, CAPACITY, CLEAN, MAKES_LOAD, setting
 from confman_tui.settings.tiers import TIERS
 
 _option = partial(setting, "data")
@@ -56,7 +56,7 @@ class DataOptions:
     no_cleanup: bool = _option("--no-cleanup", MAKES_LOAD, "keep the benchmark's data in the cluster")
     namespaces: tuple[str, ...] = _option(
         "--namespace NAME",
-        BENCH_ONLY,
+        BENCH_ONLY | {CAPACITY},
         "with --read-only: read the existing keys of this namespace (repeatable)",
         values.namespace,
         many=True,
@@ -65,6 +65,6 @@ class DataOptions:
     """Empty: those that the program seeds."""
     read_only: bool = _option(
         "--read-only",
-        BENCH_ONLY,
+        BENCH_ONLY | {CAPACITY},
         "nothing is seeded, written, probed or cleaned: only scenarios that read, on the keys of --namespace",
     )

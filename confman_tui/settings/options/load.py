@@ -7,9 +7,12 @@ from functools import partial
 
 from confman_tui.settings import scenarios, values
 from confman_tui.settings.scenarios import Reads, Scenario
-from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_DRILL, BENCH_OR_SWEEP, MAKES_LOAD, RUNS, setting
+from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_DRILL, BENCH_OR_SWEEP, CAPACITY, MAKES_LOAD, RUNS, setting
 
 _run_length = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
+
+CAPACITY_SCENARIO, TRIAL_S = "write-10u", 10.0
+"""Defaults of ``--scenario`` and ``--step`` in a capacity search."""
 
 _option = partial(setting, "runs")
 
@@ -20,7 +23,7 @@ class RunOptions:
 
     scenario_names: tuple[str, ...] = _option(
         "--scenario NAME",
-        BENCH_ONLY | {RUNS},
+        BENCH_ONLY | {CAPACITY, RUNS},
         f"with --headless: what to run (repeatable): {', '.join(scenarios.names())}, all (default: the default "
         "scenarios) or suite6 (those and write-stress-10u)",
         values.text,
@@ -31,7 +34,7 @@ class RunOptions:
     listed, if any are named."""
     workload: str | None = _option(
         "--workload FILE",
-        BENCH_OR_DRILL,
+        BENCH_OR_DRILL | {CAPACITY},
         f"your own mix of operations: a TOML file, or a preset ({', '.join(one.name for one in scenarios.PRESETS)}); "
         f"key {scenarios.WORKLOAD_KEY} starts it in the TUI, and drills use it as their load",
         values.text,
@@ -40,7 +43,7 @@ class RunOptions:
     """What ``workload`` describes."""
     users: int | None = _option(
         "--users N[,N…]",
-        BENCH_OR_DRILL,
+        BENCH_OR_DRILL | {CAPACITY},
         f"users of a run, 1 to {values.MAX_USERS} (default: the scenario's own; with --rate as many as 2 s of requests "
         "need, more with a longer --request-timeout, at most 256); several, such as 1,10,50: a series",
         values.ascending(values.integer(1, values.MAX_USERS), "1,10,50,100"),
@@ -50,16 +53,26 @@ class RunOptions:
     user_steps: tuple[int, ...]
     """Users of each step of a series, ascending, at least two; empty: no such series."""
     rate: float | None = _option(
-        "--rate N",
-        BENCH_OR_DRILL,
+        "--rate N[,N…]",
+        BENCH_OR_DRILL | {CAPACITY},
         f"requests per second of all users together, {values.MIN_RATE:g} to {values.MAX_RATE:g}, as an open loop; "
-        "latency counts from each request's scheduled time (default: closed loop)",
-        values.rate,
+        "latency counts from each request's scheduled time (default: closed loop)"
+        "; several, such as 100,200,400: a series",
+        values.rates,
+        listed=True,
     )
     """Requests per second of an open loop. None: closed loop."""
+    rate_steps: tuple[int, ...]
+    """The rate of each step of a series, ascending, at least two; empty: no such series."""
+    max_rate: float | None = _option(
+        "--max-rate N",
+        BENCH_ONLY | {CAPACITY},
+        "highest rate that a capacity search may try",
+        values.per_second(1, values.MAX_RATE, "2000"),
+    )
     reads: str = _option(
         "--reads WHERE",
-        BENCH_OR_SWEEP,
+        BENCH_OR_SWEEP | {CAPACITY},
         "nodes that reads, and the writes of mixed runs, are sent to: all, entry (the --host endpoint), leader, or "
         "followers (writes then go to the leader)",
         values.choice(tuple(Reads)),
@@ -80,18 +93,22 @@ class RunOptions:
     )
     """None: the scenario's own; in a series ``step_s``."""
     step_s: float = _option(
-        "--step TIME", BENCH_ONLY, "length of each step of a series of --users or --payload", _run_length, "15s"
+        "--step TIME",
+        BENCH_ONLY | {CAPACITY},
+        "length of each step of a series of --users, --rate or --payload",
+        _run_length,
+        "15s",
     )
     warmup_s: float = _option(
         "--warmup TIME",
-        BENCH_OR_SWEEP,
+        BENCH_OR_SWEEP | {CAPACITY},
         "warm-up before each run, excluded from its results",
         values.whole_seconds(3600.0, "0 to 1 h"),
         "0s",
     )
     repeat: int = _option(
         "--repeat N",
-        BENCH_OR_SWEEP,
+        BENCH_OR_SWEEP | {CAPACITY},
         "runs of each scenario or step, 1 to 100: median, spread and confidence interval",
         values.integer(1, 100),
         "1",

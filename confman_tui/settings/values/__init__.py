@@ -19,6 +19,7 @@ from confman_tui.settings.values.numbers import (
     payload,
     per_second,
     rate,
+    rates,
     size_words,
 )
 from confman_tui.settings.values.places import (
@@ -85,6 +86,7 @@ __all__ = [
     "ports",
     "probe",
     "rate",
+    "rates",
     "seconds",
     "server_name",
     "shown",

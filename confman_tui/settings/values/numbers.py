@@ -183,3 +183,16 @@ def ascending(parse: Callable[[str], int], example: str) -> Callable[[str], tupl
         return found
 
     return parse_all
+
+
+def rates(text: str) -> tuple[float, ...]:
+    """One rate, or the whole rates of a series. A single comma is a decimal one (``2,5``), unless it separates two
+    plausible steps (``50,100``)."""
+    typed = tidy(text)
+    if pair := re.fullmatch(r"(?a)([1-9]\d{0,5}),([1-9]\d{2,5}|[1-9]0)", typed):
+        if not int(pair[1]) < int(pair[2]) <= 10 * int(pair[1]) and len(pair[2]) <= 3:
+            return (rate(text),)
+        typed = typed.replace(",", ", ")
+    elif _takes(rate, text) or not re.search(",.*,|, |;", typed):
+        return (rate(text),)
+    return ascending(integer(1, int(MAX_RATE)), "100,200,400")(typed)

@@ -130,6 +130,10 @@ def _label(row: RunRow, width: int) -> str:
     return fit(clean(row.manifest.label, 200), width) if row.manifest is not None else ""
 
 
+def _cluster(row: RunRow, width: int) -> str:
+    return fit(clean(row.manifest.cluster.name, 200), width) if row.manifest is not None else ""
+
+
 def _name(row: RunRow, width: int) -> str:
     if row.manifest is None:
         return fit(clean(row.id, 80), width)
@@ -156,12 +160,13 @@ COLUMNS: tuple[Column, ...] = (
     Column("when", 19, 0, _when, lambda row: row.started, left=True),
     Column("label", 18, 8, _label, lambda row: _label(row, 200).casefold(), left=True, up=True),
     Column("scenario", 18, 1, _name, lambda row: _name(row, 80), left=True, up=True),
+    Column("cluster", 15, 9, _cluster, lambda row: _cluster(row, 200), left=True, up=True),
     *(_figure("req/s", 7, 1), _figure("p99 ms", 7, 2), _figure("failed", 7, 4)),
     *(_figure("elections", 9, 7), _figure("downtime", 9, 6), _figure("lost", 5, 3)),
     Column("verdict", 22, 5, lambda row, width: fit(row.verdict, width), lambda row: row.verdict, left=True, up=True),
 )
 BY_TITLE = {column.title: column for column in COLUMNS}
-_NARROW = {"when": 11, "label": 10, "scenario": 15, "verdict": 12}
+_NARROW = {"when": 11, "label": 10, "scenario": 15, "cluster": 8, "verdict": 12}
 """Least width of a column; below that, columns are left out."""
 
 
@@ -178,7 +183,10 @@ def columns_for(width: int) -> list[tuple[Column, int]]:
     while len(widths) > 1 and needed() > width:
         del widths[max(widths, key=lambda title: BY_TITLE[title].rank)]
     spare = width - needed()
-    wanted = (("when", 14), *((title, BY_TITLE[title].width) for title in ("label", "verdict", "scenario", "when")))
+    wanted = (
+        ("when", 14),
+        *((title, BY_TITLE[title].width) for title in ("label", "verdict", "scenario", "cluster", "when")),
+    )
     for title, cells in wanted:
         more = min(max(cells - widths.get(title, cells), 0), max(spare, 0))
         if title == "when" and widths[title] + more < cells:
@@ -234,6 +242,7 @@ def _searched(row: RunRow) -> str:
     texts = [row.id, row.verdict, row.damage]
     if run is not None:
         texts += [run.label, run.scenario, run.kind, run.tier, run.git_branch, run.git_commit[:10]]
+        texts += [run.cluster.name, *run.cluster.nodes]
     return " ".join(texts).casefold()
 
 
@@ -242,7 +251,7 @@ def about(row: RunRow) -> str:
     run = row.manifest
     if run is None:
         return clean(row.damage or f"{row.id} can't be read", 400)
-    said = [run.label] if run.label else []
+    said = [run.label, run.cluster.name]
     figures = run.figures
     if figures.elections:
         said.append("1 election" if figures.elections == 1 else f"{figures.elections} elections")

@@ -1,0 +1,127 @@
+"""The trials of a capacity search, and what follows from them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+from math import inf
+
+BACK_OFF = 0.8
+"""After an election, only rates up to this share of the one that caused it are tried or counted."""
+
+
+class TrialOutcome(StrEnum):
+    """How a trial ended."""
+
+    SUSTAINED = "sustained"
+    OVERLOADED = "overloaded"
+    """A threshold failed, requests failed, or they piled up."""
+    GENERATOR = "generator"
+    """It failed, but the load generator was at its limit."""
+    ELECTION = "election"
+    """The cluster held an election under this load."""
+    VOID = "void"
+    """It says nothing about the rate: it was stopped, or a fault was injected."""
+
+
+@dataclass(frozen=True, slots=True)
+class Trial:
+    """One run at a fixed rate."""
+
+    rate: int
+    """Requests per second."""
+    outcome: TrialOutcome
+    reason: str = ""
+    """Why it was not sustained."""
+
+
+@dataclass(frozen=True, slots=True)
+class Capacity:
+    """A search, running or finished."""
+
+    objective: str
+    """In words: ``p99 < 50 ms``."""
+    unit: str
+    """``writes/s``, ``reads/s`` or ``requests/s``."""
+    trials: tuple[Trial, ...] = ()
+    """In the order in which they ran, one for each point of the series."""
+    next_rate: int | None = None
+    """The rate of the trial in progress; None when the search is over."""
+    cut_short: str = ""
+    """What ended the search before it had found the cluster's limit."""
+    unmet: tuple[str, ...] = ()
+    """The failed thresholds on the capacity itself, in words."""
+
+    def votes(self, rate: int) -> tuple[int, int]:
+        """How many trials at this rate passed, and how many failed."""
+        outcomes = [one.outcome for one in self.trials if one.rate == rate and one.outcome is not TrialOutcome.VOID]
+        passed = outcomes.count(TrialOutcome.SUSTAINED)
+        return passed, len(outcomes) - passed
+
+    def margin(self, rate: int) -> int:
+        """Passed minus failed trials at this rate."""
+        passed, failed = self.votes(rate)
+        return passed - failed
+
+    @property
+    def safe_rate(self) -> float:
+        """The highest rate that keeps its distance from every election."""
+        return BACK_OFF * min((one.rate for one in self.trials if one.outcome is TrialOutcome.ELECTION), default=inf)
+
+    @property
+    def failing(self) -> Trial | None:
+        """A failed trial at the lowest rate that mostly failed, or ever caused an election."""
+        order = (TrialOutcome.ELECTION, TrialOutcome.OVERLOADED, TrialOutcome.GENERATOR)
+        failed = [
+            one
+            for one in self.trials
+            if one.outcome is TrialOutcome.ELECTION or (one.outcome in order and self.margin(one.rate) < 0)
+        ]
+        return min(failed, key=lambda one: (one.rate, order.index(one.outcome)), default=None)
+
+    @property
+    def rps(self) -> int | None:
+        """The highest rate below `failing` that mostly passed."""
+        failing = self.failing
+        below = (one.rate for one in self.trials if failing is None or one.rate < failing.rate)
+        return max((rate for rate in below if rate <= self.safe_rate and self.margin(rate) > 0), default=None)
+
+    @property
+    def confirmed(self) -> bool:
+        """Whether `rps` passed twice."""
+        return (rps := self.rps) is not None and self.votes(rps)[0] >= 2
+
+    @property
+    def generator_bound(self) -> bool:
+        """Whether the generator failed before the cluster did."""
+        return (failing := self.failing) is not None and failing.outcome is TrialOutcome.GENERATOR
+
+    @property
+    def at_least(self) -> bool:
+        """Whether `rps` is only a lower bound."""
+        return self.rps is not None and (self.failing is None or self.generator_bound or bool(self.cut_short))
+
+    @property
+    def best_trial(self) -> int | None:
+        """The index of the last trial that sustained `rps`."""
+        best = (self.rps, TrialOutcome.SUSTAINED)
+        return max((at for at, one in enumerate(self.trials) if (one.rate, one.outcome) == best), default=None)
+
+    @property
+    def sentence(self) -> str:
+        """``sustains 1,240 writes/s at p99 < 50 ms; 1,360 does not``."""
+        rps, failing = self.rps, self.failing
+        if rps is None:
+            parts = [f"no rate was sustained at {self.objective}"]
+        else:
+            once = "" if self.confirmed else " (not confirmed)"
+            parts = [f"sustains {'at least ' * self.at_least}{rps:,} {self.unit} at {self.objective}{once}"]
+        if failing is None:
+            pass
+        elif failing.outcome is TrialOutcome.GENERATOR:
+            parts.append(f"at {failing.rate:,} {failing.reason}")
+        elif failing.outcome is TrialOutcome.ELECTION:
+            parts.append(f"{failing.rate:,} caused an election")
+        else:
+            parts.append(f"{failing.rate:,} does not" if rps else f"at {failing.rate:,} {self.unit}, {failing.reason}")
+        return "; ".join(filter(None, (*parts, self.cut_short)))

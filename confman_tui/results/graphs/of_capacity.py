@@ -1,0 +1,45 @@
+"""The graphs of a capacity search: latency and throughput against the offered rate."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable
+from statistics import median
+
+from confman_tui.results.capacity import Capacity, TrialOutcome
+from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Unit
+from confman_tui.results.model import ScenarioResult, Series
+
+
+def capacity_graphs(series: Series, found: Capacity) -> list[Graph]:
+    """A point for each rate, at the median of its trials; no graphs before the first trial."""
+    by_rate = defaultdict[int, list[ScenarioResult]](list)
+    for point, trial in zip(series.points, found.trials, strict=False):
+        if trial.outcome is not TrialOutcome.VOID:
+            by_rate[trial.rate] += [result for result in point.results if result.thresholds]
+    if not any(by_rate.values()):
+        return []
+
+    def line(role: str, name: str, value: Callable[[ScenarioResult], float | None], unit: Unit) -> Line:
+        scale = 1000 if unit is Unit.MILLISECONDS else 1
+        known = {rate: [one for one in map(value, results) if one is not None] for rate, results in by_rate.items()}
+        points = [(float(rate), median(values) / scale) for rate, values in sorted(known.items()) if values]
+        return Line(role, name, points, tips=[f"{x:,.0f} {found.unit}: {name} {y:,.1f} {unit}" for x, y in points])
+
+    x = Axis.up_to(max(by_rate), unit=Unit.PER_SECOND)
+    limit_ms = next(filter(None, by_rate.values()))[0].thresholds[0].limit / 1000
+    latencies = (
+        Line("asked", "limit", [(0.0, limit_ms), (x.high, limit_ms)]),
+        line("p50", "median", lambda result: result.outcome.p50_us, Unit.MILLISECONDS),
+        line("p99", found.objective.partition(" <")[0], lambda result: result.thresholds[0].value, Unit.MILLISECONDS),
+    )
+    rates = (
+        Line("asked", "offered", [(0.0, 0.0), (x.high, x.high)]),
+        line("ok", "successful", lambda result: result.outcome.rps, Unit.PER_SECOND),
+    )
+    marks = () if found.rps is None else (Mark(found.rps, f"{found.rps:,}", "knee"),)
+    y = Axis.around([point[1] for one in latencies for point in one.points if point])
+    return [
+        Graph(f"Latency against {found.unit}", "Milliseconds (logarithmic).", x, y, latencies, marks),
+        Graph(f"Throughput against {found.unit}", "Successful requests per second.", x, x, rates, marks),
+    ]

@@ -1,0 +1,37 @@
+"""The trials of a capacity search as a table, and the result of a series of rates in words."""
+
+from __future__ import annotations
+
+from confman_tui.results.capacity import Capacity, TrialOutcome
+from confman_tui.results.formatting import milliseconds, rate
+from confman_tui.results.model import Series
+from confman_tui.results.statistics.repeats import typical
+from confman_tui.results.tables.model import Table
+from confman_tui.results.thresholds.objective import fell_behind
+
+_OUTCOMES = {TrialOutcome.SUSTAINED: "✔ sustained", TrialOutcome.GENERATOR: "▲ generator limit"}
+
+
+def trials_table(series: Series, found: Capacity) -> Table:
+    """A row for each trial, in the order in which they ran."""
+    rows = []
+    for number, (point, trial) in enumerate(zip(series.points, found.trials, strict=False), start=1):
+        outcome = point.results[0].outcome
+        said = _OUTCOMES.get(trial.outcome) or f"{'-' if trial.outcome is TrialOutcome.VOID else '✖'} {trial.reason}"
+        latencies = map(milliseconds, (outcome.p50_us, outcome.p99_us, outcome.max_us))
+        rows.append((str(number), said, f"{trial.rate:,}", rate(outcome.rps), *latencies, f"{outcome.failures:,}"))
+    heading = ("#", "result", "offered", "req/s", "p50 ms", "p99 ms", "max ms", "failed")
+    return Table("Trials", heading, rows, texts=2, spare=("max ms", "p50 ms", "req/s"))
+
+
+def rates_sentence(series: Series) -> str:
+    """Up to which rate every request was served in time, and what the next one achieved."""
+    steps = [(point.value, point.results[0]) for point in series.points if not point.results[0].outcome.stopped_early]
+    idle_s = min((result.outcome.p50_us or 0 for _, result in steps), default=0) / 1e6
+    kept_up: list[str] = []
+    for offered, result in steps:
+        if result.outcome.failures or fell_behind(result, series.step_s, idle_s):
+            failed = f", {result.outcome.failures:,} failed" * bool(result.outcome.failures)
+            return "; ".join([*kept_up, f"{offered:,}/s achieved {rate(typical(result, 'rps'))} req/s{failed}"])
+        kept_up = [f"keeps up with {offered:,} req/s at p99 {milliseconds(typical(result, 'p99_us'))} ms"]
+    return kept_up[0] if kept_up else "no step was completed"

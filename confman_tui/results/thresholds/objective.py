@@ -1,0 +1,153 @@
+"""What a rate must meet to count as sustained, and the outcome of a trial by that."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
+
+from confman_tui.core.errors import UsageError
+from confman_tui.load.saturation import CPU_LIMIT
+from confman_tui.results.capacity import Trial, TrialOutcome
+from confman_tui.results.model import ScenarioResult, Unit
+from confman_tui.results.thresholds.evaluation import final
+from confman_tui.results.thresholds.grammar import Threshold, parse
+from confman_tui.results.thresholds.metrics import Family, kinds_of
+from confman_tui.results.thresholds.words import failure_words, present_words, value_words
+from confman_tui.settings.scenarios import Scenario
+
+DEFAULT_LATENCY = "requests.p(99)<50ms"
+DEFAULT_FAILURES = "failures.rate<0.1%"
+_NO_ELECTION = "elections.count==0 abort"
+MOST_BEHIND = 0.03
+"""A trial that ends with more than this share of its requests still queued did not keep up."""
+_SENDERS_BUSY = 0.8
+"""If this share of the connections would be busy even on an idle cluster, they are too few."""
+
+
+@dataclass(frozen=True, slots=True)
+class Objective:
+    """The thresholds of a search."""
+
+    thresholds: tuple[Threshold, ...]
+    """For each trial. The first is on latency."""
+    required: tuple[Threshold, ...]
+    """On throughput, such as ``write.rps>1000``: checked once, at the rate that was found."""
+    words: str
+    """``p99 < 50 ms``."""
+
+    @classmethod
+    def of(cls, asked: Iterable[Threshold], scenario: Scenario, step_s: float) -> Objective:
+        """Those of the user's thresholds that apply to the scenario, with defaults for latency and failures.
+
+        Raises:
+            UsageError: a threshold's window is longer than a trial.
+        """
+        given = [replace(one, scenario=None) for one in asked if applies(one, scenario)]
+        for one in given:
+            if one.window_s is not None and (one.window_s > step_s or _is_throughput(one)):
+                why = "is not possible on throughput" if _is_throughput(one) else "must be no longer than --step"
+                raise UsageError(f"--threshold '{one}': in a capacity search, a window {why}")
+        each = sorted((one for one in given if not _is_throughput(one)), key=lambda one: not _is_latency(one))
+        if not any(map(_is_latency, each)):
+            each.insert(0, parse(DEFAULT_LATENCY))
+        words = " and ".join(_words(one, scenario) for one in each)
+        if not any(one.of.family is Family.FAILURES and _covers_all(one, scenario) for one in each):
+            each.append(parse(DEFAULT_FAILURES))
+        return cls((*each, parse(_NO_ELECTION)), tuple(filter(_is_throughput, given)), words)
+
+    @property
+    def latency_s(self) -> float:
+        """The first limit on latency."""
+        return self.thresholds[0].limit / 1e6
+
+    def unmet(self, best: ScenarioResult) -> tuple[str, ...]:
+        """The thresholds on throughput that the best trial fails, in words."""
+        return tuple(failure_words(result) for one in self.required if (result := final(one, best)).failed)
+
+    def trial(self, result: ScenarioResult, step_s: float, idle_s: float, *, new_term: bool = False) -> Trial:
+        """The outcome of one run.
+
+        Args:
+            result: of the run.
+            step_s: its planned length.
+            idle_s: the median latency without queueing.
+            new_term: whether the term rose, even if no election has been measured yet.
+        """
+        rate = round(result.rate or 0)
+        if result.faults or result.rate_changes:
+            return Trial(rate, TrialOutcome.VOID, "a fault was injected" if result.faults else "its rate was changed")
+        if new_term or any(not one.stalled for one in result.elections):
+            return Trial(rate, TrialOutcome.ELECTION, "election")
+        if result.outcome.invalid or (result.outcome.stopped_early and not result.aborted):
+            return Trial(rate, TrialOutcome.VOID, result.note)
+        behind = fell_behind(result, step_s, idle_s)
+        failed = [f"{parse(one.expression).figure} {present_words(one)}" for one in result.thresholds if one.failed]
+        if not (failed or behind):
+            return Trial(rate, TrialOutcome.SUSTAINED)
+        if rate * idle_s > _SENDERS_BUSY * result.users and idle_s < self.latency_s:
+            return Trial(rate, TrialOutcome.GENERATOR, f"{result.users} connections were too few: try more --users")
+        if _generator_was_busy(result) or (not behind and self._generator_stalled(result)):
+            return Trial(rate, TrialOutcome.GENERATOR, f"the generator was the limit: try {_more_workers(result)}")
+        return Trial(rate, TrialOutcome.OVERLOADED, failed[0] if failed else "requests piled up")
+
+    def _generator_stalled(self, result: ScenarioResult) -> bool:
+        """Whether our own event loop stood still for long enough to explain the latency."""
+        lag = result.generator.gauges.get("hub_lag_ms") if result.generator is not None else None
+        if lag is None or lag.max / 1000 < self.latency_s / 2:
+            return False
+        return all(
+            one.unit is Unit.MICROSECONDS and one.value is not None and one.value - lag.max * 1000 < one.limit
+            for one in result.thresholds
+            if one.failed
+        )
+
+
+def applies(threshold: Threshold, scenario: Scenario) -> bool:
+    """Whether a trial of this scenario has the threshold's metric. A trial that counts has no election."""
+    metric = threshold.of
+    has_requests = not kinds_of(metric.of).isdisjoint(scenario.workload.mix)
+    of_election = metric.family is Family.ELECTIONS and bool(metric.field)
+    return threshold.scenario in (None, scenario.name) and has_requests and not of_election
+
+
+def fell_behind(result: ScenarioResult, step_s: float, idle_s: float) -> bool:
+    """Whether requests piled up, so that a longer run would fail any limit on latency."""
+    outcome, slack_s = result.outcome, MOST_BEHIND * step_s
+    queued_s = result.duration_s - step_s - idle_s + outcome.not_started / (result.rate or 1)
+    # A growing queue delays the median by half its final length; a hiccup at the end does not.
+    growing = (outcome.p50_us or 0) / 1e6 - idle_s > slack_s / 2
+    return (queued_s > slack_s and growing) or outcome.not_started > MOST_BEHIND * outcome.requests
+
+
+def _generator_was_busy(result: ScenarioResult) -> bool:
+    """Also for trials that are too short for `ScenarioResult.generator_bound`."""
+    gauges = result.generator.gauges if result.generator is not None else {}
+    threads = (("engine_cpu", "engine_wait"), ("worker_cpu_max", "worker_wait_max"))
+    busiest = max(sum(gauges[name].mean for name in names if name in gauges) for names in threads)
+    return result.generator_bound is not None or busiest > CPU_LIMIT
+
+
+def _more_workers(result: ScenarioResult) -> str:
+    workers = len(result.generator.worker_cpu) if result.generator is not None else 0
+    return f"--workers {max(2, 2 * workers)}, or workers on other machines"
+
+
+def _is_latency(threshold: Threshold) -> bool:
+    return threshold.of.family is Family.LATENCY and threshold.measured_in is Unit.MICROSECONDS
+
+
+def _is_throughput(threshold: Threshold) -> bool:
+    return threshold.of.family is Family.LATENCY and not _is_latency(threshold)
+
+
+def _covers_all(threshold: Threshold, scenario: Scenario) -> bool:
+    return kinds_of(threshold.of.of).issuperset(scenario.workload.mix)
+
+
+def _words(threshold: Threshold, scenario: Scenario) -> str:
+    name = threshold.figure
+    if _is_latency(threshold):
+        name = threshold.aggregation if threshold.percent is None else f"p{threshold.percent:g}"
+        name = name if _covers_all(threshold, scenario) else f"{threshold.metric} {name}"
+    window = f" in every {threshold.window_s} s" if threshold.window_s else ""
+    return f"{name} {threshold.operator} {value_words(threshold.limit, threshold.measured_in)}{window}"

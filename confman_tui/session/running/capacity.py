@@ -1,0 +1,236 @@
+"""Runs a capacity search: one open-loop trial after another, each on the seeded data and a drained cluster."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Sequence
+from dataclasses import replace
+from math import ceil, inf
+from statistics import median
+
+from confman_tui.clients.api import RETRYABLE
+from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.clients.stopping import unless_stopped
+from confman_tui.core.errors import EXIT_LOST, EXIT_WORKERS, ConfmanTuiError
+from confman_tui.results.capacity import Capacity, TrialOutcome
+from confman_tui.results.late_phantoms import step_stem
+from confman_tui.results.model import ScenarioResult, Series, SeriesKind, SeriesPoint, ThresholdState
+from confman_tui.results.thresholds.asked import asked_of
+from confman_tui.results.thresholds.objective import Objective
+from confman_tui.results.thresholds.words import failure_words
+from confman_tui.results.verdict import verdict_of
+from confman_tui.session.events import Phase, SeriesStepEnded
+from confman_tui.session.running.preflight import preflight
+from confman_tui.session.running.rate_search import RESOLUTION, START_RATE, next_rate
+from confman_tui.session.running.runs import Step, plan_for, planned_writes, run_scenario
+from confman_tui.session.running.series import SeriesKeeper
+from confman_tui.session.saving.run_manifest import planned
+from confman_tui.session.session import Session
+from confman_tui.session.target.existing_data import refuse_writes
+from confman_tui.settings.scenarios import Scenario
+from confman_tui.settings.values import MAX_RATE
+from confman_tui.workloads.data.seeded_values import seeded_value
+from confman_tui.workloads.data.space import stored_bytes
+
+MOST_TRIALS, MOST_ELECTIONS = 40, 3
+QUOTA_SHARE = 0.5
+"""Of the space that is free at the start, the search uses at most this share."""
+LEAST_WARMUP_S = 1.0
+"""Connections are opened during the warm-up."""
+IN_FLIGHT_S = 0.25
+"""A trial has connections for this long's worth of requests, or for four times the latency limit."""
+DRAIN_REQUESTS, DRAIN_INTERVAL_S = 3, 0.05
+
+
+async def run_capacity(session: Session, name: str, thresholds: Sequence[str], step_s: float) -> None:
+    """Search for the highest rate of a scenario that meets the thresholds, ``--repeat`` times.
+
+    Raises:
+        UsageError: not even the first trial is possible here.
+        ClusterError: no leader within ``--wait``. Finished trials are kept.
+    """
+    refuse_writes(session.settings.read_only, (name,))
+    scenario = session.settings.scenario(name)
+    asked = asked_of(replace(session.settings, thresholds=tuple(thresholds)))
+    search = _Search(session, scenario, Objective.of(asked, scenario, step_s), step_s)
+    session.begin_activity()
+    await search.prepare()
+    for number in range(1, session.settings.repeat + 1):
+        if session.stopping() or not await search.run(number):
+            break
+    if session.interactive and scenario.write_share > 0 and not session.stopping():
+        await search.reset()
+    session.rest()
+
+
+class _Search:
+    def __init__(self, session: Session, scenario: Scenario, objective: Objective, step_s: float) -> None:
+        self._session = session
+        self._scenario = scenario
+        self._objective = objective
+        self._step_s = step_s
+        self._max_rate = int(session.settings.max_rate or MAX_RATE)
+        self._start = min(ceil(session.settings.rate or START_RATE), self._max_rate)
+        self._untouched_bytes = 0.0
+        """The part of the quota that is left to others."""
+        self._idle_s = inf
+        """The latency of a single request before the first trial."""
+
+    async def prepare(self) -> None:
+        """Refuse what is impossible, seed, and measure the idle cluster."""
+        session = self._session
+        first, last = (plan_for(session, self._scenario, self._step(rate)) for rate in (self._start, self._max_rate))
+        await preflight(session, [replace(first, users=last.users)] * ceil(2 / QUOTA_SHARE), scheduled=False)
+        await session.seed_if_needed()
+        if not session.stopping():
+            self._untouched_bytes = (1 - QUOTA_SHARE) * ((await session.cluster.dataset.space()).left or 0)
+            self._idle_s = median(await self._single_requests())
+
+    async def run(self, number: int) -> bool:
+        """One whole search; returns whether another may follow."""
+        session, scenario = self._session, self._scenario
+        unit = {0.0: "reads/s", 1.0: "writes/s"}.get(scenario.write_share, "requests/s")
+        found = Capacity(self._objective.words, unit)
+        tier = session.cluster.dataset.tier.name
+        series = Series(SeriesKind.CAPACITY, (scenario.name,), tier, self._step_s, (), (), capacity=found)
+        manifest = planned(plan_for(session, scenario, self._step(self._start)), 0)
+        manifest |= {"users": session.settings.users, "rate": None, "entries_before": None, "duration_s": None}
+        manifest |= {"objective": found.objective, "repeat": number, "repeats": session.settings.repeat}
+        with SeriesKeeper(session, series, manifest) as keeper:
+            cut_short = "the search was stopped"
+            try:
+                cut_short = await self._trials(keeper)
+            except StoppedError:
+                pass
+            except ConfmanTuiError as error:
+                cut_short = str(error)
+                raise
+            finally:
+                found = replace(keeper.series.capacity or found, next_rate=None, cut_short=cut_short)
+                if (best := found.best_trial) is not None:
+                    found = replace(found, unmet=self._objective.unmet(keeper.series.points[best].results[0]))
+                keeper.series = replace(keeper.series, capacity=found)
+                if not found.trials:
+                    session.emit(SeriesStepEnded(keeper.series))
+        return found.confirmed and found.safe_rate == inf
+
+    async def _trials(self, keeper: SeriesKeeper) -> str:
+        """Run trials until the search ends; returns `Capacity.cut_short`. Raises StoppedError."""
+        session = self._session
+        while True:
+            series, found = keeper.series, keeper.series.capacity
+            assert found is not None
+            rate, why = await self._next(found)
+            if rate is None:
+                return why
+            session.emit(SeriesStepEnded(replace(series, capacity=replace(found, next_rate=rate))))
+            if not await self._drain():
+                return f"the cluster did not drain within {session.settings.wait_s:g} s"
+            term = session.cluster.monitor.view.term
+            result = await run_scenario(session, self._scenario, self._step(rate, len(found.trials) + 1))
+            if result is None:
+                raise StoppedError
+            points = (*series.points, SeriesPoint(rate, (result,)))
+            idle_s = min(self._idle_s, *((one.results[0].outcome.p50_us or inf) / 1e6 for one in points))
+            new_term = term is not None and (session.cluster.monitor.view.term or 0) > term
+            found = replace(
+                found, trials=(*found.trials, self._objective.trial(result, self._step_s, idle_s, new_term=new_term))
+            )
+            keeper.series = replace(series, wanted=(*series.wanted, rate), points=points, capacity=found)
+            if session.stopping():
+                raise StoppedError
+            if why := _must_end(result, found):
+                return why
+
+    async def _next(self, found: Capacity) -> tuple[int | None, str]:
+        """The next rate, or None with the limit that prevents a higher one."""
+        affordable = await self._affordable_rate()
+        # a new rate needs room for its confirmation, and must be worth the space
+        ceiling = affordable / 2 if affordable / 2 > (found.rps or 0) * RESOLUTION else 0
+        wanted = next_rate(found, self._start, self._max_rate)
+        rate = next_rate(found, self._start, int(min(self._max_rate, ceiling)))
+        if wanted is None:
+            return None, "--max-rate allows no more" if found.failing is None else ""
+        if rate is None or rate > affordable:
+            return None, "more trials would use over half of the free quota"
+        if len(found.trials) >= MOST_TRIALS:
+            return None, f"results still varied after {MOST_TRIALS} trials: try a longer --step"
+        return rate, ""
+
+    async def _affordable_rate(self) -> float:
+        """The highest rate at which one more trial fits into the search's share of the quota."""
+        dataset, plan = self._session.cluster.dataset, plan_for(self._session, self._scenario, self._step(1))
+        left = (await dataset.space()).left if plan.write_share else None
+        if left is None:
+            return inf
+        room = left - self._untouched_bytes - stored_bytes(len(dataset.keys), dataset.seeded_bytes)
+        room -= stored_bytes(plan.workload.seeded_keys, plan.value_bytes)
+        return room / max(1, stored_bytes(planned_writes(plan), plan.value_bytes))
+
+    def _step(self, rate: int, number: int = 1) -> Step:
+        settings, scenario = self._session.settings, self._scenario
+        step = Step(
+            f"trial {number}",
+            step_stem(SeriesKind.CAPACITY, scenario.name, rate),
+            self._step_s,
+            faults=False,
+            rate=rate,
+            warmup_s=max(settings.warmup_s, LEAST_WARMUP_S),
+            objective=self._objective.thresholds,
+        )
+        needed = max(scenario.users, ceil(rate * max(IN_FLIGHT_S, 4 * self._objective.latency_s)) + 1)
+        return replace(step, users=settings.users or min(needed, plan_for(self._session, scenario, step).users))
+
+    async def reset(self) -> None:
+        """Remove what earlier runs wrote."""
+        self._session.phase(Phase.CLEANING, "back to the seeded state")
+        await self._session.cluster.dataset.reset()
+
+    async def _drain(self) -> bool:
+        """Wait until single requests are fast again; False if they are not within ``--wait``. Raises StoppedError."""
+        session = self._session
+        await session.cluster.wait_for_leader()
+        if self._scenario.write_share > 0:
+            await self.reset()
+        deadline = session.clock() + session.settings.wait_s
+        while max(await self._single_requests()) > 3 * self._idle_s + self._objective.latency_s / 2:
+            if session.stopping():
+                raise StoppedError
+            if session.clock() > deadline:
+                return False
+        return True
+
+    async def _single_requests(self) -> list[float]:
+        """The latencies of a few requests, one at a time; infinite for one that failed or was stopped."""
+        session, latencies = self._session, list[float]()
+        cluster, dataset = session.cluster, session.cluster.dataset
+        key = dataset.keys[0]
+        for turn in range(DRAIN_REQUESTS):
+            await asyncio.sleep(DRAIN_INTERVAL_S)
+            view, began = cluster.monitor.view, session.clock()
+            latencies.append(inf)
+            if view.write_endpoint is None or not view.ready:
+                continue
+            request = (
+                cluster.client.put_entry(view.write_endpoint, *key, seeded_value(*key, dataset.seeded_bytes))
+                if self._scenario.write_share > 0
+                else cluster.client.get_entry(view.ready[turn % len(view.ready)], *key)
+            )
+            with contextlib.suppress(*RETRYABLE, StoppedError):
+                await unless_stopped(request, session.stop_asked)
+                latencies[-1] = session.clock() - began
+        return latencies
+
+
+def _must_end(result: ScenarioResult, found: Capacity) -> str:
+    """Why no further trial makes sense after this one; empty if one does."""
+    for reason in verdict_of(result).reasons:
+        if reason.code in (EXIT_LOST, EXIT_WORKERS):
+            return reason.text
+    if sum(one.outcome is TrialOutcome.ELECTION for one in found.trials) >= MOST_ELECTIONS:
+        return f"the search ended after {MOST_ELECTIONS} elections"
+    if result.outcome.stopped_early:
+        return "" if result.aborted else result.note
+    unknown = [one for one in result.thresholds if one.state is ThresholdState.UNKNOWN]
+    return failure_words(unknown[0]) if unknown and not result.outcome.failures else ""

@@ -1,0 +1,48 @@
+"""Chooses the rate of the next trial: double until one fails, bisect, then confirm both ends."""
+
+from __future__ import annotations
+
+from math import sqrt
+
+from confman_tui.results.capacity import Capacity
+
+START_RATE = 100
+RESOLUTION = 1.05
+"""The search ends when the failing rate is at most this many times the sustained one."""
+
+
+def next_rate(found: Capacity, start: int, ceiling: int) -> int | None:
+    """The rate to try next; None when the search is complete.
+
+    Two trials that disagree get a third, so that one hiccup neither lowers nor raises the result.
+
+    Args:
+        found: the trials so far.
+        start: the first rate.
+        ceiling: no new rate is higher than this.
+    """
+    low, failing = found.rps, found.failing
+    if found.trials and found.margin(last := found.trials[-1].rate) == 0 and last <= found.safe_rate:
+        return last
+    ceiling = int(min(ceiling, found.safe_rate))
+    if low is None:
+        if failing is None:
+            return max(1, min(start, ceiling))
+        return max(1, failing.rate // 4) if failing.rate > 1 else None
+    if failing is None:
+        if ceiling > low:
+            return min(2 * low, ceiling)
+    elif min(failing.rate, ceiling) > low * RESOLUTION:
+        middle = min(_rounded(sqrt(low * failing.rate)), ceiling)
+        if low < middle < failing.rate:
+            return middle
+    if not found.confirmed:
+        return low
+    if failing is not None and failing.rate <= ceiling and found.votes(failing.rate)[1] < 2:
+        return failing.rate
+    return None
+
+
+def _rounded(rate: float) -> int:
+    """To three significant digits."""
+    return round(float(f"{rate:.3g}"))

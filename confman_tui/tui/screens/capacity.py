@@ -1,0 +1,63 @@
+"""The dialog that starts a capacity search."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from textual.app import ComposeResult
+from textual.content import Content
+from textual.widgets import Input, OptionList, Static
+from textual.widgets.option_list import Option
+
+from confman_tui.results.thresholds.grammar import parse
+from confman_tui.results.thresholds.objective import DEFAULT_LATENCY, applies
+from confman_tui.settings import from_fields
+from confman_tui.settings.scenarios import Scenario
+from confman_tui.tui.screens.asks import AskDialog
+from confman_tui.tui.screens.dialog import Box
+
+
+class CapacityChoice(NamedTuple):
+    """What to search for."""
+
+    scenario: str
+    thresholds: tuple[str, ...]
+    step_s: float
+
+
+class CapacityDialog(AskDialog[CapacityChoice]):
+    """Asks for the scenario, the thresholds and the length of a trial."""
+
+    YES = "start the search"
+    DEFAULT_CSS = """
+    CapacityDialog OptionList { max-height: 7; }
+    CapacityDialog #threshold { width: 28; }
+    """
+
+    def __init__(self, scenarios: Sequence[Scenario], last: CapacityChoice) -> None:
+        """The last scenario is that of ``--workload``, if there is one."""
+        super().__init__()
+        self._scenarios = scenarios
+        self._last = last
+
+    def compose(self) -> ComposeResult:
+        with Box("find capacity", "↑ ↓ scenario · tab · enter · esc"):
+            yield Static("Raises the rate until the threshold fails. This slows other clients.", markup=False)
+            yield OptionList(*(Option(Content(scenario.name)) for scenario in self._scenarios))
+            yield from self.field("threshold", ", ".join(self._last.thresholds) or DEFAULT_LATENCY, "")
+            yield from self.field("step", f"{self._last.step_s:g}s", "length of a trial")
+            yield from self.buttons()
+
+    def on_mount(self) -> None:
+        names, options = [scenario.name for scenario in self._scenarios], self.query_one(OptionList)
+        options.highlighted = names.index(self._last.scenario) if self._last.scenario in names else 0
+        options.focus()
+
+    def answer(self) -> CapacityChoice:
+        scenario = self._scenarios[self.query_one(OptionList).highlighted or 0]
+        typed = from_fields({str(field.id): field.value for field in self.query(Input)})
+        usable = [text for text in typed.thresholds if applies(parse(text, self._scenarios[-1].name), scenario)]
+        if typed.thresholds and not usable:
+            raise ValueError(f"{scenario.name} has no results for {typed.thresholds[0]}")
+        return CapacityChoice(scenario.name, typed.thresholds, typed.step_s)
