@@ -27,10 +27,12 @@ from confman_tui.core.errors import UsageError
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.calls import call_makers, mixed
 from confman_tui.load.entries import WriteMaker, reads_of
+from confman_tui.load.routing import Balancer
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import Schedule
+from confman_tui.load.stalls import StallMeter
 from confman_tui.load.targets import ROUTES, TargetBoard, Targets
-from confman_tui.settings.scenarios import Reads, Target
+from confman_tui.settings.scenarios import Reads, Routing, Target
 from confman_tui.settings.values import MAX_PAYLOAD, shown
 from confman_tui.settings.workload import Workload
 from confman_tui.workloads.data.key_registry import read_registry
@@ -67,6 +69,10 @@ class RunContext:
         self._ssl_context: Any = None
         self.read_route = ROUTES[Reads.LEADER if plan.target is Target.LEADER else plan.reads]
         self.write_route = ROUTES[plan.writes_to]
+        self.balancer = None if plan.routing is Routing.HEALTHY else Balancer(plan.routing, plan.keepalive_s)
+        if self.balancer is not None:
+            self.read_route = self.write_route = self.balancer.choose
+        self.stalls = StallMeter()
         self.schedule = Schedule(plan.rate) if plan.rate is not None else None
         """When requests are due (open loop); None: a user sends its next request after its last answer (closed
         loop)."""
@@ -121,6 +127,8 @@ class RunContext:
     @stopping.setter
     def stopping(self, value: bool) -> None:
         self._stopping = value
+        if value and self.balancer is not None:
+            self.balancer.stop()
         if value and self.schedule is not None:
             self.schedule.stop(now())
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from math import inf
 from time import perf_counter, time
 from typing import NamedTuple
 
@@ -16,7 +17,9 @@ from confman_tui.load.connection import ClientOptions
 from confman_tui.load.context import RunContext
 from confman_tui.load.http_client import Answer, Client
 from confman_tui.load.response import Response
+from confman_tui.load.routing import NO_RESPONSE
 from confman_tui.load.run_model import Cause
+from confman_tui.systems.interface import Request
 
 
 class Redirect(NamedTuple):
@@ -56,11 +59,11 @@ class Exchange:
         self.body_bytes = 0
         """Of the response."""
 
-    def send(self, node: str, asked: Asked) -> RequestFailure | None:
-        """Send a request to a node; how it failed, None if it did not."""
+    def send(self, node: str, asked: Asked, limit_s: float = inf) -> RequestFailure | None:
+        """Send a request to a node; how it failed, None if it did not. ``limit_s`` can shorten its timeout."""
         self.node, self.asked, self.redirect, self.redirect_us = node, asked, None, None
         try:
-            failure = self._invoke(asked)
+            failure = self._invoke(asked, limit_s if limit_s < self._timeout_s else self._timeout_s)
         except Exception as error:
             failure = causes.of_error(error)
         finally:
@@ -70,9 +73,9 @@ class Exchange:
         self.response.error = failure
         return failure
 
-    def _invoke(self, asked: Asked) -> RequestFailure | None:
+    def _invoke(self, asked: Asked, timeout_s: float) -> RequestFailure | None:
         shared, credentials, begun = self._shared, self._credentials, perf_counter()
-        deadline = begun + self._timeout_s
+        deadline = begun + timeout_s
         call = None
         while True:
             sent, self._answer = credentials.headers, None
@@ -110,3 +113,20 @@ class Exchange:
             gevent.sleep(login.delay_s)
             answer = self._client.ask(self.node, login.request, self._credentials.anonymous, deadline)
             return self._credentials.finish_login(answer.status_code, answer.content)
+
+
+class _Ping(NamedTuple):
+    request: Request
+
+    def is_in(self, body: bytes | None) -> bool:
+        return True
+
+
+def ping(shared: RunContext, options: ClientOptions, node: str) -> bool:
+    """Whether a node responds at all, on a new connection."""
+    exchange = Exchange(shared, options)
+    try:
+        failure = exchange.send(node, _Ping(shared.credentials.system.status_request))
+    finally:
+        exchange.close()
+    return failure is None or failure.cause not in NO_RESPONSE

@@ -106,6 +106,7 @@ class Recorder:
         second.users = users
         second.in_flight = len(context.in_flight)
         second.oldest_in_flight_s = context.oldest_s(at)
+        second.client_stall_s, second.stalled, second.still_stalled = context.stalls.cut(at)
         second.engine_cpu = engine_cpu
         second.hub_lag_s = hub_lag_s
         schedule = context.schedule

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from confman_tui.clients.tls import MACHINE_CAS, TlsOptions
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads, Target
+from confman_tui.settings.scenarios import KEEPALIVE_S, REQUEST_TIMEOUT_S, Reads, Routing, Target
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
 from confman_tui.systems.interface import Access
@@ -118,6 +118,9 @@ class RunPlan:
     """Whether Locust's ``_stats_history.csv`` has rows for each kind of request (`CsvFiles`)."""
     key_space: KeySpace | None = None
     """The workload's own keys, once they are seeded."""
+    routing: Routing = Routing.HEALTHY
+    keepalive_s: float = KEEPALIVE_S
+    """How long a silent node stays in use, unless the routing is `Routing.HEALTHY`."""
 
     @property
     def write_share(self) -> float:
@@ -132,6 +135,8 @@ class RunPlan:
     @property
     def writes_to(self) -> Reads:
         """Which nodes get the writes."""
+        if self.routing is not Routing.HEALTHY:
+            return Reads.ALL
         if self.writes is not None:
             return self.writes
         if self.target is Target.LEADER:
@@ -224,6 +229,12 @@ class SecondSample:
     """As `RunOutcome.error_texts`, of this second."""
     operations: Mapping[OperationKind, OperationSample] = field(default_factory=dict)
     """As `RunOutcome.operations`."""
+    client_stall_s: float | None = None
+    """The longest wait for a success that ended in this second or still goes on (`confman_tui.load.stalls`)."""
+    stalled: tuple[int, ...] = field(default=(), repr=False)
+    """Numbers of the users that were hit. Empty after `compacted`."""
+    still_stalled: int = 0
+    """How many of those still wait at its end."""
 
     def of(self, kinds: Collection[OperationKind]) -> OperationSample:
         """The requests of these kinds together, without percentiles."""
@@ -235,7 +246,9 @@ class SecondSample:
     def compacted(self) -> SecondSample:
         """A copy without each operation's latencies: only files and thresholds need them, and samples stay in
         memory."""
-        return replace(self, operations={kind: replace(part, latencies={}) for kind, part in self.operations.items()})
+        return replace(
+            self, stalled=(), operations={kind: replace(part, latencies={}) for kind, part in self.operations.items()}
+        )
 
     @property
     def ok(self) -> int:
@@ -408,6 +421,10 @@ class RunOutcome:
     """Per node that received requests, by address; together they make up the run."""
     operations: Mapping[OperationKind, OperationOutcome] = field(default_factory=dict)
     """Per operation that was sent; the read and write totals are sums of these. Empty in runs saved by 0.2.0."""
+    client_stall_s: float | None = None
+    """The longest that one user went without a success, think time excluded. None in runs saved by 0.2.0."""
+    stalled_users: int = 0
+    """How many users had a failed request or waited for at least a second."""
 
     @property
     def rps(self) -> float:

@@ -91,6 +91,10 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """Open loop: requests per second asked for at the second's end; 0 in a closed loop."""
     worker_cpu: Shares = {}
     worker_wait: Shares = {}
+    client_stall_s: Span = 0.0
+    """This and the next two: see `confman_tui.load.stalls.Stalls`."""
+    stalled: Annotated[list[Number], Meta(max_length=2 * MAX_USERS)] = []
+    still_stalled: Users = 0
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
@@ -105,10 +109,11 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             add_up(whole.redirects, part.redirects)
             add_up(whole.failures, part.failures)
             whole.read_marks += _moved(part.read_marks, part.start - whole.start)
-            for name in ("users", "redirected", "in_flight", "not_started", "rate"):
+            for name in ("users", "redirected", "in_flight", "not_started", "rate", "still_stalled"):
                 setattr(whole, name, getattr(whole, name) + getattr(part, name))
-            for name in ("oldest_in_flight_s", "engine_cpu", "hub_lag_s", "schedule_lag_s"):
+            for name in ("oldest_in_flight_s", "engine_cpu", "hub_lag_s", "schedule_lag_s", "client_stall_s"):
                 setattr(whole, name, max(getattr(whole, name), getattr(part, name)))
+            whole.stalled += part.stalled
             whole.worker_cpu.update(part.worker_cpu)
             whole.worker_wait.update(part.worker_wait)
         return whole

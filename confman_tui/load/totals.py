@@ -21,6 +21,7 @@ from confman_tui.load.run_model import (
     merged_latencies,
 )
 from confman_tui.load.second import Failure, OperationCounts, SecondCounts, add_up
+from confman_tui.settings.values import MAX_USERS
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 OPENING_S = 2.0
@@ -118,6 +119,8 @@ class RunTotals:
         self._opened_until = started
         self._open_loop = False
         self._not_started = 0
+        self._stall_s = 0.0
+        self._stalled: set[int] = set()
         self._lately = deque[int](maxlen=_LATELY)
         self.late_s = late_write_s(None)
         """A request that has been in flight for longer is a sign of trouble."""
@@ -144,6 +147,8 @@ class RunTotals:
             self._opened_until = second.end
         self._open_loop = self._open_loop or second.rate > 0 or bool(second.uncorrected)
         self._not_started = second.not_started
+        if not (opening and self._warmup_s):
+            self._add_stalls(second)
         sent = second.by_operation()
         latencies = merged_latencies(counts.latencies for counts in sent.values())
         p50, p95, p99, greatest = nearest_ranks(latencies, (50, 95, 99, 100)) if latencies else [None] * 4
@@ -186,8 +191,16 @@ class RunTotals:
             latencies=latencies,
             operations=operations,
             worker_wait=second.worker_wait,
+            client_stall_s=second.client_stall_s,
+            stalled=tuple(second.stalled),
+            still_stalled=second.still_stalled,
             error_texts=texts,
         )
+
+    def _add_stalls(self, second: SecondCounts) -> None:
+        self._stall_s = max(self._stall_s, second.client_stall_s)
+        if len(self._stalled) < MAX_USERS:
+            self._stalled.update(second.stalled)
 
     def outcome(self, ended: float, *, stopped_early: bool) -> RunOutcome:
         """The totals of all seconds so far; the files are the caller's to add."""
@@ -222,6 +235,8 @@ class RunTotals:
             not_started=self._not_started,
             schedule_lag_s=sums.schedule_lag_s,
             by_node=by_node,
+            client_stall_s=round(self._stall_s, 6),
+            stalled_users=len(self._stalled),
             operations=sums.by_operation(),
         )
 

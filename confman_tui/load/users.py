@@ -23,6 +23,8 @@ import os
 import random
 import sys
 import time
+from functools import partial
+from math import inf
 from typing import Any
 
 import gevent
@@ -38,7 +40,7 @@ from confman_tui.load.causes import RequestFailure, of_error
 from confman_tui.load.connection import CONNECTION_TIMEOUT_S
 from confman_tui.load.context import RunContext
 from confman_tui.load.entries import Mutation
-from confman_tui.load.exchange import Exchange, Redirect
+from confman_tui.load.exchange import Exchange, Redirect, ping
 from confman_tui.load.run_model import CAUSE_WORDS, LOCUST_ROWS, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Route
@@ -98,6 +100,8 @@ class ConfmanUser(FastHttpUser):
         self.failure: RequestFailure | None = None
         self.due = self.late_s = 0.0
         """Open loop: when it was due, and how much later it began."""
+        self._paused_s = 0.0
+        """The pause after the latest request, if it failed. Think time runs during it."""
         self._waiter: Any = None
         """Open loop: this user's place in the queue while it waits."""
         plan = shared.plan
@@ -120,7 +124,8 @@ class ConfmanUser(FastHttpUser):
         if self.shared.schedule is not None:
             return 0.0
         least, most = self._wait
-        return least if least == most else random.uniform(least, most)
+        think_s = least if least == most else random.uniform(least, most)
+        return think_s if self.failure is None else max(0.0, think_s - self._paused_s)
 
     def stop(self, force: bool = False) -> bool:
         """End this user; without ``force`` never in the middle of a request.
@@ -137,6 +142,7 @@ class ConfmanUser(FastHttpUser):
 
     def on_stop(self) -> None:
         """Close the connections: Locust leaves them to the garbage collector."""
+        self.shared.stalls.end_wait(self.number, now())
         self._exchange.close()
         self.client.client.close()
 
@@ -155,6 +161,8 @@ class ConfmanUser(FastHttpUser):
             return
         started = now()
         shared.in_flight[self.number] = started
+        shared.stalls.sent(self.number, started)
+        limit_s = inf if shared.balancer is None else shared.balancer.time_left_s(node)
         late_s = schedule.began(due, started) if schedule is not None and due is not None else None
         if isinstance(asked, Mutation):
             self.write, asked.started = asked, started
@@ -165,7 +173,7 @@ class ConfmanUser(FastHttpUser):
         self.node, self.due, self.late_s = node, due or 0.0, late_s or 0.0
         self.begun = begun = time.perf_counter()
         try:
-            failure = self._exchange.send(node, asked)
+            failure = self._exchange.send(node, asked, limit_s)
         except BaseException as error:
             # killed: the stock command leaves such requests out of its statistics
             if shared.stopping:
@@ -173,8 +181,28 @@ class ConfmanUser(FastHttpUser):
             shared.in_flight.pop(self.number, None)
             raise
         self._end(asked, due, failure, event, begun)
-        if failure is not None and schedule is None:
-            self._pause(route, node)
+        if failure is not None:
+            self._recover(failure, route, started)
+
+    def _recover(self, failure: RequestFailure, route: Route, started: float) -> None:
+        """What follows a failed request."""
+        shared, failed_at = self.shared, now()
+        if shared.stopping:
+            shared.stalls.end_wait(self.number, failed_at)
+            return
+        if shared.balancer is not None:
+            responds = partial(ping, shared, client_options(self, shared))
+            shared.balancer.failed(self._exchange.node, failure.cause, started, responds)
+        if shared.schedule is not None:
+            shared.stalls.idles(self.number, partial(self._would_use, route))
+            return
+        self._pause(route, self.node)
+        self._paused_s = now() - failed_at
+        shared.stalls.thinks(self.number, now())
+
+    def _would_use(self, route: Route, node: str) -> bool:
+        balancer, targets = self.shared.balancer, self.shared.board.current
+        return balancer.would_use(targets, self.number, node) if balancer else route(targets, self.number) == node
 
     def _end(
         self,
@@ -189,7 +217,10 @@ class ConfmanUser(FastHttpUser):
         shared, exchange, ended = self.shared, self._exchange, now()
         del shared.in_flight[self.number]
         self.failure, self.write = failure, None
-        if failure is not None:
+        if failure is None:
+            shared.stalls.succeeded(self.number, ended, self.node)
+        else:
+            shared.stalls.failed(self.number)
             if failure.cause in _OF_SERVERS and not shared.bounded(failure.text):
                 failure.text = f"{CAUSE_WORDS[failure.cause]}: further texts"
             if failure.cause in _TROUBLE:
@@ -249,12 +280,12 @@ class ConfmanUser(FastHttpUser):
             gevent.sleep(_STEP_S)
 
     def _pause(self, route: Route, failed: str) -> None:
-        """Pause after a failure, at most until there is another node to send to."""
+        """Pause after a failure, at most until the polls name another node to send to."""
         shared = self.shared
         until = now() + random.uniform(*PAUSE_S)
         while not shared.stopping and (left := until - now()) > 0:
             gevent.sleep(min(left, _STEP_S))
-            if route(shared.board.current, self.number) not in (None, failed):
+            if shared.balancer is None and route(shared.board.current, self.number) not in (None, failed):
                 return
 
 

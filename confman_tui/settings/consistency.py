@@ -13,6 +13,7 @@ from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.load import CAPACITY_SCENARIO, TRIAL_S
 from confman_tui.settings.origins import Draft, Origin, Rank
+from confman_tui.settings.scenarios import Reads, Routing
 from confman_tui.settings.setting import (
     BENCH,
     CAPACITY,
@@ -69,6 +70,7 @@ def make_consistent(draft: Draft) -> None:
     given = tuple(dict.fromkeys(draft.values["thresholds"]))
     draft.values["thresholds"] = () if len(given) == 1 and given[0].lower() in values.FALSE else given
     _settle_seed(draft)
+    _check_routing(draft)
     if draft.command == BENCH:
         _check_bench(draft)
     _check_flags_that_need_another(draft)
@@ -250,6 +252,16 @@ def _settle_series(draft: Draft) -> None:
         raise UsageError("--step and --duration both give the length of a step; leave one of the two out")
     if draft.rank("step") >= draft.rank("duration"):
         values["duration_s"] = None
+
+
+def _check_routing(draft: Draft) -> None:
+    routing = draft.values["routing"]
+    for name in ("reads", "writes"):
+        if routing not in (None, Routing.HEALTHY) and draft.values[name] not in (None, Reads.ALL):
+            raise UsageError(
+                f"{draft.source('routing')} {routing} uses all nodes, so it can't be combined with "
+                f"{draft.source(name)} {draft.values[name]}: give only one"
+            )
 
 
 def _settle_seed(draft: Draft) -> None:

@@ -36,6 +36,19 @@ class Reads(StrEnum):
     knows the leader."""
 
 
+class Routing(StrEnum):
+    """How users choose a node."""
+
+    HEALTHY = "healthy"
+    """By the health polls, as `Target` and `Reads` say."""
+    ROUND_ROBIN = "round-robin"
+    """Each request goes to the next node."""
+    PINNED = "pinned"
+    """Each user stays on one node until its connection fails."""
+
+
+KEEPALIVE_S = 40.0
+"""Default of ``--keepalive``: the Kubernetes API server pings etcd after 30 s and waits for 10 s."""
 REQUEST_TIMEOUT_S = 2.0
 """Default of ``--request-timeout``, in seconds."""
 DRILL_NAME = "drill"

@@ -73,6 +73,8 @@ _TEXTS = {
     "ca-file": "ca.pem",
     "insecure": "true",
     "discover": "true",
+    "routing": "pinned",
+    "keepalive": "5s",
     "wait": "5s",
     "request-timeout": "7s",
     "poll": "200ms",

@@ -13,7 +13,7 @@ from confman_tui.load.second import SecondCounts
 WAIT_S = 0.5
 """How long after its end a second waits for a worker that is late."""
 _SHORTEST_S = 0.001
-_GAUGES = ("users", "in_flight", "oldest_in_flight_s", "not_started", "rate")
+_GAUGES = ("users", "in_flight", "oldest_in_flight_s", "not_started", "rate", "still_stalled")
 """Fields that describe the end of a second instead of being counted over it."""
 
 

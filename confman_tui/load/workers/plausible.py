@@ -166,6 +166,7 @@ def check_plan(plan: RunPlan, share: WorkerShare) -> None:
         and 1 <= plan.payload_bytes <= MAX_PAYLOAD
         and (plan.rate is None or 0 <= plan.rate <= MAX_RATE)
         and 0 < plan.request_timeout_s <= _LONGEST_RUN_S
+        and 0 < plan.keepalive_s <= _LONGEST_RUN_S
         and plan.csv_prefix is None
         and len(plan.keys) <= _MOST_KEYS
         and len(plan.namespaces) <= _MOST_NAMESPACES

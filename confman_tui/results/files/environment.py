@@ -32,7 +32,9 @@ def cluster_document(cluster: Mapping[str, Any]) -> dict[str, Any]:
     """The measured cluster; None for unknown fields. ``system`` only if it is known (since etcd is), and ``insecure``
     only if certificates were not checked."""
     known = {name: cluster.get(name) for name in ("nodes", "leader", "term")}
-    return known | {name: cluster[name] for name in ("system", "insecure") if cluster.get(name)}
+    return known | {
+        name: cluster[name] for name in ("system", "cluster_id", "members", "insecure") if cluster.get(name)
+    }
 
 
 @cache

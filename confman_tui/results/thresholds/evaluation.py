@@ -102,6 +102,8 @@ def final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
         return judged(threshold, *_of_writes(threshold, result.verification))
     if family is Family.STALE_READS:
         return judged(threshold, *_of_stale_reads(threshold, result.reads_verdict))
+    if family is Family.STALL:
+        return judged(threshold, outcome.client_stall_s if outcome.requests else None, "client stall was not measured")
     wrote = outcome.writes_ok + outcome.writes_failed > 0
     if family is Family.OUTAGES and not wrote and watch is not None and watch.pace.probe_s == 0.0:
         return judged(threshold, None, "no writes: the run only reads, and --probe is off")

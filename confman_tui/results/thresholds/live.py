@@ -81,7 +81,7 @@ class LiveThresholds:
     def __init__(self, thresholds: Sequence[Threshold]) -> None:
         self._seconds = 0.0
         """Seconds of the run so far, without the warm-up."""
-        self._late_s = 0.0
+        self._late_s = self._stall_s = 0.0
         wanted: dict[tuple[Of | OperationKind, int | None], list[Threshold]] = {}
         for one in thresholds:
             if one.of.windows:
@@ -109,6 +109,7 @@ class LiveThresholds:
             return ()
         self._seconds += sample.end - sample.start
         self._late_s = max(self._late_s, sample.schedule_lag_s)
+        self._stall_s = max(self._stall_s, sample.client_stall_s or 0.0)
         whole = {key: stretch.add(sample) for key, stretch in self._stretches.items()}
         news = []
         for one in self._watched:
@@ -179,6 +180,8 @@ class LiveThresholds:
     ) -> ThresholdResult:
         threshold = one.threshold
         value = figure(threshold, one.stretch, outages, elections, sample.not_started, self._late_s)
+        if threshold.of.family is Family.STALL:
+            value = self._stall_s
         if value is None or not self._may_judge(threshold, value):
             return stands(threshold, ThresholdState.OPEN, value)
         return judged(threshold, value)

@@ -38,6 +38,7 @@ class Family(Enum):
     LATENCY = "latency"
     FAILURES = "failures"
     OUTAGES = "outages"
+    STALL = "stall"
     ELECTIONS = "elections"
     VERDICT = "verdict"
     """The verification of writes; known after the run."""
@@ -105,6 +106,13 @@ METRICS: tuple[Metric, ...] = (
         Family.OUTAGES,
         Of.ALL,
         _trend(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
+    ),
+    Metric(
+        "stall",
+        "client stall: the longest that one user went without a success",
+        Family.STALL,
+        Of.ALL,
+        {"max": Unit.SECONDS},
     ),
     Metric(
         "elections",

@@ -30,7 +30,7 @@ from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.scenarios import Reads, Scenario, Target, ran_as
+from confman_tui.settings.scenarios import Reads, Routing, Scenario, Target, ran_as
 from confman_tui.workloads.data.space import Space
 from confman_tui.workloads.streams.calls import stream_connections
 
@@ -79,6 +79,12 @@ def settings_here(session: Session) -> Settings:
     )
 
 
+def _routing(settings: Settings, scenario: Scenario) -> Routing:
+    """``--reads`` and ``--writes`` need the polls, so they override a workload's own routing."""
+    directed = {settings.reads, settings.writes} - {Reads.ALL, None}
+    return Routing(settings.routing or (None if directed else scenario.workload.routing) or Routing.HEALTHY)
+
+
 def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> RunPlan:
     """The plan of a scenario's run according to the present settings."""
     settings, dataset, rate = session.settings, session.cluster.dataset, session.settings.rate
@@ -115,6 +121,8 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
         workers=settings.workers + settings.expect_workers,
         reads=Reads(settings.reads),
         writes=Reads(settings.writes) if settings.writes is not None else None,
+        routing=_routing(settings, scenario),
+        keepalive_s=settings.keepalive_s,
         request_timeout_s=timeout_s,
         full_history=settings.full_history,
         seeded_bytes=dataset.seeded_bytes,

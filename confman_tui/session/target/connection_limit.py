@@ -15,7 +15,7 @@ from math import ceil
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.load.run_model import RunPlan
-from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.scenarios import Reads, Routing
 
 RESERVED = 30
 """For polls, seeding, verification and other programs."""
@@ -90,4 +90,4 @@ class ConnectionLimit:
 
 def _one_node_per_user(plan: RunPlan) -> bool:
     routes = [plan.writes_to] * (plan.write_share > 0) + [plan.reads] * (plan.write_share < 1)
-    return all(route is Reads.ALL for route in routes)
+    return plan.routing is not Routing.ROUND_ROBIN and all(route is Reads.ALL for route in routes)

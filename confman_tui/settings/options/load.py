@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import scenarios, values
-from confman_tui.settings.scenarios import Reads, Scenario
+from confman_tui.settings.scenarios import KEEPALIVE_S, Reads, Routing, Scenario
 from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_DRILL, BENCH_OR_SWEEP, CAPACITY, MAKES_LOAD, RUNS, setting
 
 _run_length = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
@@ -85,6 +85,21 @@ class RunOptions:
         values.choice(tuple(Reads)),
     )
     """None: `RunPlan.writes_to` decides."""
+    routing: str | None = _option(
+        "--routing MODE",
+        MAKES_LOAD,
+        "how users choose a node: healthy (the default) avoids nodes that fail health checks; round-robin and pinned "
+        "ignore the checks, as real clients do",
+        values.choice(tuple(Routing)),
+    )
+    """None: the workload's own, or else `Routing.HEALTHY`."""
+    keepalive_s: float = _option(
+        "--keepalive TIME",
+        MAKES_LOAD,
+        "with --routing round-robin or pinned: how long a silent node stays in use",
+        values.seconds(0.1, 3600.0, "100 ms to 1 h"),
+        f"{KEEPALIVE_S:g}s",
+    )
     duration_s: float | None = _option(
         "--duration TIME",
         BENCH_OR_SWEEP,

@@ -1,0 +1,51 @@
+"""Client stall: the longest that one user went without a success. By itself it only warns: its limit is a threshold."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple, Protocol
+
+from confman_tui.history.finding import Finding, Status
+
+CHECK = "client stall"
+
+
+class ClientStall(NamedTuple):
+    """The longest wait in some period."""
+
+    seconds: float
+    users: int
+    """How many users had a failed request or waited for at least a second."""
+
+    def __str__(self) -> str:
+        return f"{CHECK} {self.amount}"
+
+    @property
+    def amount(self) -> str:
+        """``7.02 s (10 users)``."""
+        users = f" ({self.users:,} user{'s' * (self.users != 1)})" if self.users else ""
+        return f"{self.seconds:.2f} s{users}"
+
+
+class HasStall(Protocol):
+    """A run's outcome, a repetition, a round or an election."""
+
+    @property
+    def client_stall_s(self) -> float | None:
+        """None if it was not measured."""
+
+    @property
+    def stalled_users(self) -> int:
+        """See `ClientStall.users`."""
+
+
+def worst_stall(parts: Iterable[HasStall]) -> ClientStall | None:
+    """The longest stall of these; None if none was measured."""
+    stalls = (ClientStall(part.client_stall_s, part.stalled_users) for part in parts if part.client_stall_s is not None)
+    return max(stalls, default=None)
+
+
+def stall_finding(stall: ClientStall) -> Finding:
+    """A warning if any user was hit."""
+    status = Status.WARNING if stall.users else Status.PASSED
+    return Finding(CHECK, status, stall.amount, metrics={"max_s": stall.seconds, "users": stall.users})

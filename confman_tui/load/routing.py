@@ -1,0 +1,78 @@
+"""``--routing round-robin`` and ``pinned``: choosing nodes as real clients do, without the health polls.
+
+The model is gRPC's client. A node whose connection fails is dropped at once, a silent one after the keep-alive time.
+Either is pinged in the background and used again once it responds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from math import inf
+
+import gevent
+from gevent.pool import Group
+
+from confman_tui.core.clock import Clock, now
+from confman_tui.load.run_model import Cause
+from confman_tui.load.targets import Targets
+from confman_tui.settings.scenarios import Routing
+
+NO_RESPONSE = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT, Cause.OTHER))
+"""Failures of the connection, as opposed to errors that the node sent."""
+PING_EVERY_S = 1.0
+
+
+class Balancer:
+    """Shared by the users of one process."""
+
+    def __init__(self, routing: Routing, keepalive_s: float, clock: Clock = now) -> None:
+        self._pinned = routing is Routing.PINNED
+        self._keepalive_s = keepalive_s
+        self._clock = clock
+        self._turn = -1
+        self._homes: dict[int, str] = {}
+        self._drop_at: dict[str, float] = {}
+        """For each node that has stopped responding, when it is or was dropped."""
+        self._pings = Group()
+
+    def choose(self, targets: Targets, user: int) -> str | None:
+        """The node for the user's next request: a `Route` that reads only `Targets.nodes`."""
+        nodes = targets.nodes
+        if self._drop_at:
+            at = self._clock()
+            nodes = tuple(node for node in nodes if at < self._drop_at.get(node, inf)) or nodes
+        if not nodes:
+            return None
+        if not self._pinned:
+            self._turn += 1
+            return nodes[self._turn % len(nodes)]
+        if self._homes.get(user) not in nodes:
+            self._homes[user] = nodes[user % len(nodes)]
+        return self._homes[user]
+
+    def would_use(self, targets: Targets, user: int, node: str) -> bool:
+        """Whether the user's retries would reach this node."""
+        return not self._pinned or self.choose(targets, user) == node
+
+    def time_left_s(self, node: str) -> float:
+        """Time until this node's keep-alive fails, which ends the requests in flight too."""
+        left_s = self._drop_at.get(node, inf) - self._clock()
+        return left_s if left_s > 0 else inf
+
+    def failed(self, node: str, cause: Cause, sent: float, ping: Callable[[str], bool]) -> None:
+        """A request failed. ``ping`` blocks, and returns whether a node responded."""
+        if cause not in NO_RESPONSE:
+            return
+        if node not in self._drop_at:
+            self._pings.spawn(self._ping_until_back, node, ping)
+        drop_at = sent + self._keepalive_s if cause is Cause.TIMEOUT else sent
+        self._drop_at[node] = min(drop_at, self._drop_at.get(node, inf))
+
+    def stop(self) -> None:
+        """End the pings."""
+        self._pings.kill(block=False)
+
+    def _ping_until_back(self, node: str, ping: Callable[[str], bool]) -> None:
+        while not ping(node):
+            gevent.sleep(PING_EVERY_S)
+        del self._drop_at[node]

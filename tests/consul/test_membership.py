@@ -1,0 +1,45 @@
+"""The whole program on real Consul, through a follower, a client agent, and servers of two clusters."""
+
+import json
+
+import pytest
+
+from tests.support.consul import consul_cluster
+from tests.support.program import run
+
+pytestmark = pytest.mark.consul
+BENCH = ["--headless", "--json", "--scenario", "mixed-10u", "--duration", "1s"]
+
+
+@pytest.fixture(scope="module")
+def single():
+    with consul_cluster(1, clients=1) as cluster:
+        yield cluster
+
+
+def run_through(agent, cluster, home):
+    done = run([*BENCH, "--nodes", agent.url], home)
+    assert done.returncode == 0, done.stderr
+    document = json.loads(done.stdout)
+    (row,) = document["scenarios"]
+    assert (row["failures"], row["verification"]["judged"], row["verification"]["lost"]) == (0, True, 0)
+    leader = cluster.leader()
+    assert document["cluster"]["leader"] == f"{leader.name}@127.0.0.1:{leader.server_port}"
+    assert cluster.keys("bench-") == []
+    return done.stderr
+
+
+def test_a_follower_is_enough(consul, tmp_path):
+    assert "no endpoint for 2 of 3 members" in run_through(consul.followers()[0], consul, tmp_path)
+
+
+def test_a_client_agent_is_enough(single, tmp_path):
+    assert "is a client agent, not a server" in run_through(single.clients[0], single, tmp_path)
+
+
+@pytest.mark.parametrize("kind", ["servers", "clients"])
+def test_agents_of_different_clusters_are_refused(consul, single, tmp_path, kind):
+    done = run([*BENCH, "--nodes", f"{consul.urls[0]},{getattr(single, kind)[0].url}"], tmp_path)
+    assert done.returncode == 2, done.stderr
+    assert "different clusters" in done.stderr
+    assert single.keys() == []

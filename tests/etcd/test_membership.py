@@ -1,0 +1,158 @@
+"""The whole program on real etcd, with endpoints that are not simply the voters of one cluster."""
+
+import json
+import signal
+from contextlib import contextmanager
+
+import pytest
+
+from tests.support.etcd_members import etcd_members
+from tests.support.program import SUITE, StartedProgram, run
+from tests.support.waiting import wait_for
+
+pytestmark = pytest.mark.etcd
+BENCH = ["--headless", "--json"]
+
+
+@pytest.fixture(scope="module")
+def trio():
+    with etcd_members(3) as cluster:
+        yield cluster
+
+
+@pytest.fixture(scope="module")
+def other():
+    with etcd_members(1) as cluster:
+        yield cluster
+
+
+@contextmanager
+def started(arguments, home):
+    program = StartedProgram(arguments, home)
+    try:
+        yield program
+    finally:
+        program.process.kill()
+        program.process.wait()
+
+
+def wait_for_load(program, cluster):
+    program.wait_said("write-10u")
+    before = cluster.key_count()
+    wait_for(lambda: cluster.key_count() > before + 150, program.said)
+
+
+def interrupt(program):
+    program.process.send_signal(signal.SIGINT)
+    program.wait_end()
+    return program.output.read_text()
+
+
+@pytest.mark.parametrize(
+    "command", ["--headless", "status", "watch --headless", "clean --yes", "drill --allow-faults --yes"]
+)
+def test_different_clusters_are_refused_before_any_write(trio, other, tmp_path, command):
+    before = trio.revision()
+    done = run([*command.split(), "--nodes", ",".join([*trio.urls[:2], *other.urls])], tmp_path)
+    assert done.returncode == 2, done.stderr
+    assert "different clusters" in done.stderr
+    assert (trio.revision(), other.revision()) == (before, 1)
+
+
+def test_a_node_of_another_cluster_that_comes_up_late_gets_no_write(trio, other, tmp_path):
+    (stranger,) = other.members
+    stranger.kill()
+    flags = ["--scenario", "write-10u", "--duration", "80s", "--nodes", ",".join([*trio.urls, stranger.url])]
+    with started([*BENCH, *flags], tmp_path) as program:
+        wait_for_load(program, trio)
+        stranger.start(other.members)
+        program.wait_said("belongs to a different cluster")
+        wait_for_load(program, trio)
+        interrupt(program)
+    assert other.revision() == 1
+
+
+def test_the_default_scenarios_run_through_one_follower(trio, tmp_path):
+    follower = trio.followers()[0]
+    done = run([*BENCH, "--duration", "1s", "--nodes", follower.url], tmp_path)
+    assert done.returncode == 0, done.stderr
+    document = json.loads(done.stdout)
+    assert {row["name"]: row["failures"] for row in document["scenarios"]} == dict.fromkeys(SUITE, 0)
+    assert {node for row in document["scenarios"] for node in row["per_node"]} == {follower.url}
+    assert [member["endpoint"] for member in document["cluster"]["members"]] == [follower.url, None, None]
+    assert "no endpoint for 2 of 3 members" in done.stderr
+    assert "not read from n" in document["scenarios"][0]["verification"]["note"]
+    assert trio.key_count() == 0
+
+
+def test_leadership_that_moves_to_an_unlisted_member_is_an_election(trio, tmp_path):
+    leader, (listed, unlisted) = trio.leader(), trio.followers()
+    flags = ["--scenario", "write-10u", "--duration", "80s", "--nodes", f"{leader.url},{listed.url}"]
+    label = f"{unlisted.name}@{unlisted.url.removeprefix('http://')}"
+    with started([*BENCH, *flags], tmp_path) as program:
+        wait_for_load(program, trio)
+        trio.move_leader(unlisted)
+        program.wait_said(f"{label} leads")
+        wait_for_load(program, trio)
+        (row,) = json.loads(interrupt(program))["scenarios"]
+    assert [(one["old_leader"], one["new_leader"]) for one in row["elections"]] == [(leader.url, label)]
+    assert unlisted.url not in row["per_node"]
+    assert trio.key_count() == 0
+
+
+def test_a_learner_gets_no_load(tmp_path):
+    with etcd_members(1) as cluster:
+        voter, learner = cluster.leader(), cluster.add_learner()
+        flags = [*BENCH, "--scenario", "mixed-10u", "--duration", "1s", "--check-reads"]
+        done = run([*flags, "--nodes", f"{learner.url},{voter.url}"], tmp_path)
+        alone = run([*flags, "--nodes", learner.url], tmp_path)
+    assert done.returncode == 0, done.stderr
+    (row,) = json.loads(done.stdout)["scenarios"]
+    assert (row["failures"], list(row["per_node"])) == (0, [voter.url])
+    assert alone.returncode == 2
+    assert "is a learner" in alone.stderr
+
+
+def test_the_only_given_member_is_replaced_during_a_run(tmp_path):
+    with etcd_members(3) as cluster:
+        old = cluster.followers()[0]
+        flags = ["--scenario", "write-10u", "--duration", "15s", "--nodes", old.url, "--discover"]
+        with started([*BENCH, *flags, "--report", "html"], tmp_path) as program:
+            program.wait_said("write-10u")
+            new = cluster.add_learner()
+            program.wait_said("added as a learner; 3 voters, quorum 2")
+            cluster.promote(new)
+            program.wait_said("n4 promoted to voter; 4 voters, quorum 3")
+            cluster.remove(old)
+            program.wait_said(f"{old.name} removed; 3 voters, quorum 2")
+            program.wait_end()
+        assert cluster.key_count() == 0
+    (row,) = json.loads(program.output.read_text())["scenarios"]
+    steps = [change["kind"] for change in row["membership_changes"] if change["kind"] != "member_updated"]
+    assert steps == ["member_added", "member_promoted", "member_removed"]
+    assert row["per_node"][new.url] > 0
+    verification = row["verification"]
+    assert verification["judged"]
+    assert (verification["lost"], verification["nodes_read"], verification["nodes"]) == (0, 3, 3)
+    assert "n4 promoted to voter" in next(tmp_path.rglob("report.html")).read_text()
+
+
+def test_a_watch_reports_a_replacement_at_the_same_address(tmp_path):
+    with etcd_members(3) as cluster:
+        old = cluster.followers()[0]
+        with started(["watch", *BENCH, "--nodes", ",".join(cluster.urls)], tmp_path) as program:
+
+            def wait_event(name):
+                wait_for(lambda: f'"{name}"' in program.output.read_text(), program.output.read_text)
+
+            wait_event("all_agree")
+            cluster.remove(old)
+            wait_event("member_removed")
+            old.kill()
+            new = cluster.add_learner(old.url)
+            wait_event("member_added")
+            cluster.promote(new)
+            wait_event("member_promoted")
+            events = {line["event"]: line for line in map(json.loads, interrupt(program).splitlines())}
+    assert events["member_removed"]["node"] == events["member_promoted"]["node"] == old.url
+    assert "node_wrong" not in events

@@ -1,0 +1,135 @@
+"""Real etcd clusters on free loopback ports whose membership a test can change."""
+
+import shutil
+import socket
+import subprocess
+import tempfile
+from contextlib import contextmanager
+from pathlib import Path
+
+import httpx
+import pytest
+
+from tests.support.waiting import wait_for
+
+
+class EtcdMember:
+    """Its ports are reserved until it starts."""
+
+    process: "subprocess.Popen[bytes]"
+
+    def __init__(self, name, folder):
+        self.name, self.folder = name, folder
+        self._reserved = [socket.socket() for _ in range(2)]
+        for held in self._reserved:
+            held.bind(("127.0.0.1", 0))
+        self.url, self.peer_url = (f"http://127.0.0.1:{held.getsockname()[1]}" for held in self._reserved)
+
+    def start(self, members, state="new"):
+        for held in self._reserved:
+            held.close()
+        options = {
+            "name": self.name,
+            "data-dir": self.folder / self.name,
+            "listen-client-urls": self.url,
+            "advertise-client-urls": self.url,
+            "listen-peer-urls": self.peer_url,
+            "initial-advertise-peer-urls": self.peer_url,
+            "initial-cluster": ",".join(f"{member.name}={member.peer_url}" for member in members),
+            "initial-cluster-state": state,
+            "strict-reconfig-check": "false",  # or each change waits until all have been connected for 5 s
+        }
+        with (self.folder / f"{self.name}.log").open("a") as log:
+            command = ["etcd", *(f"--{name}={value}" for name, value in options.items())]
+            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def kill(self):
+        if hasattr(self, "process"):
+            self.process.kill()
+            self.process.wait()
+
+
+class EtcdMembers:
+    """Members n1, n2, …"""
+
+    def __init__(self, folder, http, count):
+        self._folder, self._http = folder, http
+        self.members = [EtcdMember(f"n{number + 1}", folder) for number in range(count)]
+        self.created = list(self.members)
+
+    @property
+    def urls(self):
+        return [member.url for member in self.members]
+
+    def call(self, member, path, **body):
+        """Repeat a request until it succeeds."""
+
+        def attempt():
+            try:
+                return [self._http.post(f"{member.url}/v3/{path}", json=body).raise_for_status().json()]
+            except httpx.HTTPError:
+                return None
+
+        return wait_for(attempt, lambda: f"{path}: {(self._folder / f'{member.name}.log').read_text()[-600:]}")[0]
+
+    def id_of(self, member):
+        return self.call(member, "maintenance/status")["header"]["member_id"]
+
+    def leader(self):
+        def leads(member):
+            status = self.call(member, "maintenance/status")
+            return status.get("leader") == status["header"]["member_id"]
+
+        return wait_for(lambda: next(filter(leads, self.members), None), "a leader")
+
+    def followers(self):
+        leader = self.leader()
+        return [member for member in self.members if member is not leader]
+
+    def move_leader(self, member):
+        self.call(self.leader(), "maintenance/transfer-leadership", targetID=self.id_of(member))
+
+    def add_learner(self, url=None):
+        member = EtcdMember(f"n{len(self.created) + 1}", self._folder)
+        member.url = url or member.url
+        self.created.append(member)
+        self.call(self.leader(), "cluster/member/add", peerURLs=[member.peer_url], isLearner=True)
+        # The new member checks the list of whichever member it reaches first.
+        wait_for(lambda: all(member.peer_url in str(self.call(one, "cluster/member/list")) for one in self.members))
+        self.members.append(member)
+        member.start(self.members, "existing")
+        self.id_of(member)
+        return member
+
+    def promote(self, member):
+        self.call(self.leader(), "cluster/member/promote", ID=self.id_of(member))
+
+    def remove(self, member):
+        other = next(one for one in self.members if one is not member)
+        self.call(other, "cluster/member/remove", ID=self.id_of(member))
+        self.members.remove(member)
+
+    def key_count(self):
+        return int(self.call(self.leader(), "kv/range", key="AA==", range_end="AA==", count_only=True).get("count", 0))
+
+    def revision(self):
+        """1 until the first write."""
+        return int(self.call(self.leader(), "kv/range", key="AA==")["header"]["revision"])
+
+
+@contextmanager
+def etcd_members(count=3):
+    """A cluster with a leader."""
+    if shutil.which("etcd") is None:
+        pytest.skip("no etcd on the PATH")
+    with tempfile.TemporaryDirectory(prefix="etcd-") as folder, httpx.Client(timeout=10, trust_env=False) as http:
+        cluster = EtcdMembers(Path(folder), http, count)
+        try:
+            for member in cluster.members:
+                member.start(cluster.members)
+            for member in cluster.members:
+                cluster.call(member, "kv/range", key="AA==")
+            yield cluster
+        finally:
+            for member in cluster.created:
+                member.kill()
