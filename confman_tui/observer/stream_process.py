@@ -24,7 +24,7 @@ from confman_tui.history.streams import WATCH_KINDS, StreamSample
 from confman_tui.observer.stream_messages import Finish, StreamOptions, StreamReport, UseMembers
 from confman_tui.workloads.streams.calls import CONNECTIONS, Caller
 from confman_tui.workloads.streams.leases import LeaseHolders
-from confman_tui.workloads.streams.watchers import Watchers
+from confman_tui.workloads.streams.watchers import WRITERS, Watchers
 
 _REPORT_S = 0.25
 _STUCK_S = 20.0
@@ -39,7 +39,7 @@ class _Streams:
         client = partial(
             ConfmanClient, options.api_key, nodes=options.members, tls=tls, light=True, access=options.access
         )
-        self._caller = Caller(client(concurrency=CONNECTIONS + 1), options.members, self._record, self._clock)
+        self._caller = Caller(client(concurrency=CONNECTIONS + WRITERS + 1), options.members, self._record, self._clock)
         self._parts: list[Watchers | LeaseHolders] = []
         if options.watchers:
             patient = client(concurrency=options.watchers, timeout_s=60.0)

@@ -26,6 +26,7 @@ class ConsulStreams:
     """Implements `Streams`."""
 
     every_event = False
+    limits_connections = True
     max_watchers = 64
     """Each takes one of the 200 connections that an agent allows per client address."""
     ttl_s = 10

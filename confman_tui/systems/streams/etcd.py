@@ -25,6 +25,7 @@ class EtcdStreams:
     """Implements `Streams`. The client chooses lease IDs, so even an indeterminate grant can be revoked."""
 
     every_event = True
+    limits_connections = False
     max_watchers = 1000
     ttl_s = 5
     ttl_range_s = (2, 86_400)

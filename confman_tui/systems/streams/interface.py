@@ -70,6 +70,8 @@ class Streams(Protocol):
 
     every_event: bool
     """Whether a watch is a stream of all changes. Otherwise each request returns only the newest value."""
+    limits_connections: bool
+    """Whether requests that hang at a node can lock out other clients."""
     max_watchers: int
     ttl_s: int
     """The default TTL of a lease."""

@@ -95,20 +95,23 @@ class Caller:
     async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> Attempt[_T]:
         """Try a call once. The wait for a free connection is not part of its time."""
         async with self._turns:
-            node = await self._available(turn, timeout_s)
-            start, result = self.clock(), None
-            try:
-                async with asyncio.timeout(timeout_s):
-                    result = await perform(self.client, node, call)
-                self._stalled.pop(node, None)
-            except TimeoutError:
-                self._stalled.setdefault(node, 0.0)
-                self.error = f"{node} did not respond within {timeout_s:g} s"
-            except ClusterError as error:
-                self._stalled.pop(node, None)
-                self.error = str(error)
-                self.refused |= isinstance(error, KeyRefusedError | KeyReadOnlyError | RejectedError)
-            return Attempt(node, start, self.clock(), result)
+            return await self.attempt_now(await self._available(turn, timeout_s), call, timeout_s)
+
+    async def attempt_now(self, node: str, call: Call[_T], timeout_s: float) -> Attempt[_T]:
+        """Try a call once, without waiting for a turn."""
+        start, result = self.clock(), None
+        try:
+            async with asyncio.timeout(timeout_s):
+                result = await perform(self.client, node, call)
+            self._stalled.pop(node, None)
+        except TimeoutError:
+            self._stalled.setdefault(node, 0.0)
+            self.error = f"{node} did not respond within {timeout_s:g} s"
+        except ClusterError as error:
+            self._stalled.pop(node, None)
+            self.error = str(error)
+            self.refused |= isinstance(error, KeyRefusedError | KeyReadOnlyError | RejectedError)
+        return Attempt(node, start, self.clock(), result)
 
     async def _available(self, turn: int, timeout_s: float) -> str:
         while True:

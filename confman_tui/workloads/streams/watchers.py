@@ -15,12 +15,12 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.streams import FINAL
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.systems.streams.interface import MALFORMED, Changes, Response
+from confman_tui.systems.streams.interface import MALFORMED, Call, Changes, Response
 from confman_tui.workloads.streams.calls import RETRY_S, Caller, rest
 
-_WRITERS = 4
+WRITERS = 24
+"""Enough to keep the rate while writes hang at a failed leader, so that they don't lengthen the measured silence."""
 _PUT_TIMEOUT_S = 1.0
-"""Short, so that writes stuck at a failed leader don't lengthen the silence that is measured."""
 _PATIENT_S = 5.0
 """The timeout of the first and the last write."""
 _SILENT_S = 3.0
@@ -53,6 +53,7 @@ class Watchers:
         """``client`` holds the watches, so it needs a connection for each and a timeout of a minute."""
         self._caller, self._client, self._key = caller, client, key
         self._count, self._consistency = watchers, consistency
+        self._writer_count = 4 if caller.system.limits_connections else WRITERS
         self._sent = array("d", [0.0])
         """When each number was sent."""
         self._first = 0
@@ -70,7 +71,7 @@ class Watchers:
             await asyncio.sleep(1 / _OPENS_PER_S)
         while await self._behind(self._first):
             pass
-        self._writers = [tasks.create_task(self._write(number)) for number in range(_WRITERS)]
+        self._writers = [tasks.create_task(self._write(number)) for number in range(self._writer_count)]
 
     async def finish(self) -> None:
         """Write a last time, and return when every watcher has seen that: no earlier event can still be on its way."""
@@ -94,7 +95,7 @@ class Watchers:
 
     async def _write(self, writer: int) -> None:
         clock, step = self._caller.clock, 1 / writes_per_s(self._count)
-        due, period = clock() + writer * step, _WRITERS * step
+        due, period = clock() + writer * step, self._writer_count * step
         for turn in count(writer):
             await rest(due - clock(), self._finishing)
             if self._finishing.is_set():
@@ -104,8 +105,16 @@ class Watchers:
 
     async def _put(self, turn: int, mark: int, timeout_s: float) -> int:
         caller, number = self._caller, len(self._sent)
-        self._sent.append(caller.clock())
-        put = await caller.attempt(turn, caller.system.put(self._key, number), timeout_s)
+        self._sent.append(0.0)
+
+        def call() -> Call[int]:
+            self._sent[number] = caller.clock()
+            return (yield from caller.system.put(self._key, number))
+
+        if caller.system.limits_connections:
+            put = await caller.attempt(turn, call(), timeout_s)
+        else:
+            put = await caller.attempt_now(caller.member(turn), call(), timeout_s)
         caller.record(put.operation(Kind.WATCH_PUT, mark, value=number, revision=put.result or 0))
         return put.result or 0
 
