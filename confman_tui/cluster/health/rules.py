@@ -28,13 +28,15 @@ def check_quorum(members: Sequence[MemberHealth], quorum: int, *, has_leader: bo
     """A leader that has lost its quorum claims to lead for a few more seconds, so the voters are counted first."""
     voters = [member for member in members if member.voter]
     down = sum(member.role is Role.DOWN for member in voters)
+    not_ready = sum(member.role is Role.NOT_READY for member in voters)
     if len(voters) - down < quorum:
         text = f"no quorum ({down} of {len(voters)} voters down, {quorum} needed)"
         advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
         yield HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
-    elif not has_leader:
+    elif not has_leader or len(voters) - down - not_ready < quorum:
+        text = "no majority follows the leader" if has_leader else "no leader"
         advice = "If no election succeeds within seconds, check that a majority runs and can reach each other."
-        yield HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, "no leader", advice)
+        yield HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, text, advice)
 
 
 def check_member(member: MemberHealth, limits: HealthLimits, *, has_leader: bool) -> Iterator[HealthFinding]:

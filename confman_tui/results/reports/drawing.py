@@ -9,9 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
+from math import inf
 
 from markupsafe import Markup
 
+from confman_tui.results.formatting import one_line
 from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Point, Unit
 from confman_tui.results.reports.story import Lane, Span
 from confman_tui.results.reports.svg import QUIET, RED, clock, colour, number, path, tag
@@ -20,7 +22,7 @@ WIDTH = 1000
 """Units of the x axis."""
 LEFT, RIGHT, TOP, BOTTOM = 112, 36, 8, 24
 _LANE, _BETWEEN = 22, 5
-_FLAG_ROW = 15
+_FLAG_ROW, _FLAG_ROWS = 15, 6
 _LETTER = 6.6
 """Width of a letter."""
 
@@ -149,12 +151,10 @@ def lanes(
 ) -> Picture:
     """Draw periods below one another, and above them ``flags``: (moment, text, role). ``legend``: words of their
     kinds."""
-    flag_rows = _flag_rows([(x.share(at) * WIDTH, len(text)) for at, text, _ in flags])
-    above = (max(flag_rows, default=-1) + 1) * _FLAG_ROW
+    texts, above = _flags(flags, x, left)
     height = above + len(rows) * (_LANE + _BETWEEN)
     inside = [_mark(mark, x, height) for mark in marks]
     around: list[Markup] = []
-    texts: list[Markup] = []
     for index, lane in enumerate(rows):
         y = above + index * (_LANE + _BETWEEN) + _BETWEEN
         around.append(tag("text", lane.name, x=left - 8, y=TOP + y + 15, text_anchor="end"))
@@ -164,12 +164,6 @@ def lanes(
             inside.append(_block(span, x, y))
             if span.label:
                 texts.append(_label(span, next_s, x, left, TOP + y + 15))
-    for (at_s, text, role), row in zip(flags, flag_rows, strict=True):
-        at, text = x.share(at_s) * WIDTH, f"⚑ {text}"
-        turned = at + len(text) * _LETTER > WIDTH + RIGHT
-        place = {"data_t": at_s, "x": left + at + (-3 if turned else 3), "y": TOP + row * _FLAG_ROW + 11}
-        fill = RED if role == "fault" else None
-        texts.append(tag("text", text, class_="flag", fill=fill, text_anchor="end" if turned else None, **place))
     svg = _frame(title, x, height, inside, around, left)
     # after the nested picture, so that texts are drawn over their periods
     whole = Markup(svg.removesuffix("</svg>")) + tag("g", *texts, class_="labels") + Markup("</svg>")
@@ -195,12 +189,20 @@ def _label(span: Span, next_s: float, x: Axis, left: float, y: float) -> Markup:
     return tag("text", span.label, fill=fill, visibility=None if fits else "hidden", **place)
 
 
-def _flag_rows(flags: Sequence[tuple[float, int]]) -> list[int]:
-    """The row of each flag's text, so that none covers another; the last row takes those without room."""
-    ends: list[float] = []
-    rows = []
-    for x, letters in flags:
-        row = min(next((i for i, end in enumerate(ends) if end <= x), len(ends)), 4)
-        ends[row : row + 1] = [x + (letters + 3) * _LETTER]
-        rows.append(row)
-    return rows
+def _flags(flags: Sequence[tuple[float, str, str]], x: Axis, left: float) -> tuple[list[Markup], int]:
+    """The labels of faults, each in the first row where it covers no other, and the height of those rows. A label
+    without room is hidden until the page's script finds some after zooming in."""
+    ends = [-inf] * _FLAG_ROWS
+    texts = []
+    for at_s, words, role in sorted(flags):
+        at, text = x.share(at_s) * WIDTH, f"⚑ {one_line(words, 70)}"
+        length = (len(text) + 2) * _LETTER
+        turned = at + length > WIDTH + RIGHT
+        start = at - length * turned
+        row = next((row for row, end in enumerate(ends) if end <= start), None)
+        if row is not None:
+            ends[row] = start + length
+        place = {"data_t": at_s, "x": left + at + (-3 if turned else 3), "y": TOP + (row or 0) * _FLAG_ROW + 11}
+        look = {"fill": RED if role == "fault" else None, "visibility": "hidden" if row is None else None}
+        texts.append(tag("text", text, class_="flag", text_anchor="end" if turned else None, **place, **look))
+    return texts, (_FLAG_ROWS - ends.count(-inf)) * _FLAG_ROW

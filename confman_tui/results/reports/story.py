@@ -137,8 +137,8 @@ def _gap(outage: Outage, origin: float, end: float) -> Span:
 
 
 def node_class(name: str, nodes: Sequence[str]) -> str:
-    """The CSS class of a node's colour; colours repeat after nine nodes."""
-    return f"node-{nodes.index(name) % 9}" if name in nodes else "node-other"
+    """The CSS class of a node's colour."""
+    return f"node-{nodes.index(name)}" if name in nodes else "node-other"
 
 
 def _together(rows: Sequence[TimelineRow]) -> TimelineRow:

@@ -37,13 +37,16 @@ _ORDERED = (
     *("#0b6cb0", "#a8650f", "#007a68", "#86438a", "#55752a", "#4f5fb3", "#9a4a37", "#35717c", "#75527a"),
     *("#d2463c", "#6f7b2c", "#5b6675", "#b0447c"),
 )
-"""Of nodes, runs and causes, whose roles end with a number."""
+"""Of runs and causes, whose roles end with a number."""
+_LEADERS = ("#00795c", "#0e7490", "#3b7d23", "#14532d", "#155e63")
+"""Of the nodes in the leader's lane. All are greens and teals: warm colours and violets stand for trouble."""
 
 
 def colour(role: str) -> str:
     """The colour of what a line, mark or period shows, readable on light and dark backgrounds."""
-    number = role.rpartition("-")[2]
-    return _COLOURS.get(role) or (_ORDERED[int(number) % len(_ORDERED)] if number.isdecimal() else GREY)
+    kind, _, number = role.rpartition("-")
+    palette = _LEADERS if kind == "node" else _ORDERED
+    return _COLOURS.get(role) or (palette[int(number) % len(palette)] if number.isdecimal() else GREY)
 
 
 def tag(name: str, *children: str, **attributes: str | float | None) -> Markup:

@@ -72,7 +72,8 @@
     const left = Number(group.dataset.left), width = Number(group.dataset.width);
     const graphs = all(group, "svg.time").map((root) => ({
       root, plot: root.querySelector(".plot"), ticks: root.querySelector(".ticks"), cross: root.querySelector(".cross"),
-      height: root.querySelector(".plot").viewBox.baseVal.height, texts: all(root, "[data-t]"),
+      height: root.querySelector(".plot").viewBox.baseVal.height, texts: all(root, "[data-end]"),
+      flags: all(root, ".flag"), flagRows: [...new Set(all(root, ".flag").map((flag) => flag.getAttribute("y")))],
     }));
     const tools = group.querySelector(".tools"), label = tools.querySelector(".window");
     const least = Math.min(data.length, 2);
@@ -90,6 +91,7 @@
         const start = (from / data.length) * width, span = ((to - from) / data.length) * width;
         graph.plot.setAttribute("viewBox", `${start} 0 ${span} ${graph.height}`);
         for (const text of graph.texts) moveText(text);
+        moveFlags(graph);
         drawTicks(graph.ticks);
         graph.cross.setAttribute("x1", -9);
         graph.cross.setAttribute("x2", -9);
@@ -97,16 +99,27 @@
       label.textContent = `${clock(from)} to ${clock(to)}`;
     };
     const moveText = (text) => {
-      const at = Number(text.dataset.t), end = Number(text.dataset.end ?? at);
+      const at = Number(text.dataset.t), end = Number(text.dataset.end);
       const begin = Math.max(at, from), inside = end >= from && at <= to;
       const room = place(Math.min(end, to)) - place(begin);
-      const flag = text.dataset.end === undefined;
-      const fits = flag || room >= text.textContent.length * 7 + 8;
-      // a flag that would leave the picture stands on the other side of its moment
-      const turned = flag && place(begin) + text.textContent.length * 6.6 > left + width + 12;
-      text.setAttribute("text-anchor", turned ? "end" : "start");
-      text.setAttribute("x", place(begin) + (turned ? -3 : flag ? 3 : 5));
-      text.setAttribute("visibility", inside && fits ? "visible" : "hidden");
+      text.setAttribute("x", place(begin) + 5);
+      text.setAttribute("visibility", inside && room >= text.textContent.length * 7 + 8 ? "visible" : "hidden");
+    };
+    // Each label takes the first row in which it covers no other. Near the right edge it ends at its moment.
+    const moveFlags = ({ flags, flagRows }) => {
+      const ends = flagRows.map(() => -Infinity);
+      for (const flag of flags) {
+        const at = Math.min(Math.max(Number(flag.dataset.t), 0), data.length);
+        const length = (flag.getComputedTextLength() || flag.textContent.length * 6.6) + 10;
+        const turned = place(at) + length > left + width + 36, start = place(at) - (turned ? length : 0);
+        const row = at >= from && at <= to ? ends.findIndex((end) => end <= start) : -1;
+        flag.setAttribute("visibility", row < 0 ? "hidden" : "visible");
+        if (row < 0) continue;
+        ends[row] = start + length;
+        flag.setAttribute("text-anchor", turned ? "end" : "start");
+        flag.setAttribute("x", place(at) + (turned ? -3 : 3));
+        flag.setAttribute("y", flagRows[row]);
+      }
     };
     const drawTicks = (ticks) => {
       const y = Number(ticks.dataset.y), step = STEPS.find((one) => (to - from) / one <= 10) ?? 86400;

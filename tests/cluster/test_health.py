@@ -1,0 +1,121 @@
+"""The health model, and the counters that a watch serves."""
+
+from dataclasses import replace
+from urllib.request import urlopen
+
+import pytest
+from prometheus_client.parser import text_string_to_metric_families
+
+from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
+from confman_tui.cluster.elections import ElectionCause
+from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.cluster.health.tracker import HealthTracker
+from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
+from confman_tui.cluster.watched import Watched
+from confman_tui.results.tables.health_tables import health_headline
+from confman_tui.systems.etcd_health import LIMITS, vitals_of
+from confman_tui.systems.vitals import Vitals
+from tests.support.health import URLS, poll_of, view_of
+
+
+@pytest.fixture
+def tracker():
+    return HealthTracker(LIMITS)
+
+
+@pytest.mark.parametrize(
+    ("members", "state", "tolerates"),
+    [
+        ("L", "healthy", 0),
+        ("Lf", "healthy", 0),
+        ("Lx", "unavailable", 0),
+        ("Lff", "healthy", 1),
+        ("Lfl", "healthy", 0),
+        ("Lxl", "unavailable", 0),
+        ("Lfx", "degraded", 0),
+        ("Lfn", "degraded", 0),
+        ("Lxx", "unavailable", 0),
+        ("Lnn", "unavailable", 0),
+        ("nnn", "unavailable", 0),
+        ("Lfff", "healthy", 1),
+        ("Lfxx", "unavailable", 0),
+        ("Lffff", "healthy", 2),
+        ("Lfffx", "degraded", 1),
+    ],
+)
+def test_state_and_tolerance_follow_from_the_voters(tracker, members, state, tolerates):
+    health = tracker.assess(view_of(members))
+    assert (health.state, health.tolerates) == (state, tolerates)
+
+
+def test_unlisted_members_are_never_counted_as_up_but_can_be_known_to_be_down(tracker):
+    tracker.take_live_peers(URLS[0], ("a1", "a2"), 100.0)
+    health = tracker.assess(view_of("L??"))
+    assert health.tolerates == 0
+    assert health_headline(health) == "healthy: 1 of 3 voters up, 2 not observed, tolerates at most 1 more failure"
+    tracker.take_live_peers(URLS[0], ("a1",), 100.0)
+    health = tracker.assess(view_of("L??"))
+    assert (health.state, health.findings[0].subject, health.tolerates_at_most) == ("degraded", "n3", 0)
+
+
+@pytest.mark.parametrize("error", ["memberID:1 alarm:NOSPACE ", "memberID:77  alarm:CORRUPT", "alarm:NOSPACE "])
+def test_an_alarm_lasts_until_a_member_reports_it_gone(tracker, error):
+    assert tracker.take_poll(poll_of(0, vitals_of({"errors": [error]})))
+    assert tracker.assess(view_of("Lff")).state == "unavailable"
+    assert tracker.assess(view_of("xxx")).alarms == (error.strip()[-7:],)
+    tracker.take_poll(poll_of(0, vitals_of({"errors": ["etcdserver: no leader", 5]})))
+    assert tracker.assess(view_of("Lff")).findings == ()
+
+
+@pytest.mark.parametrize(
+    ("db_bytes", "fsync_ms", "fsyncs", "expected"),
+    [
+        (80, 10, 100, []),
+        (81, 10, 100, [("quota", "warning")]),
+        (96, 11, 100, [("quota", "degraded"), ("slow_fsync", "warning")]),
+        (1, 501, 100, [("slow_fsync", "degraded")]),
+        (1, 501, 3, []),
+    ],
+)
+def test_limits(tracker, db_bytes, fsync_ms, fsyncs, expected):
+    tracker.take_poll(poll_of(1, Vitals(db_bytes=db_bytes, db_in_use_bytes=1)))
+    tracker.take_scrape(NodeScrape(URLS[1], 100.0, health=HealthMetrics(fsync_ms, fsyncs, quota_bytes=100)))
+    assert [(one.kind, one.severity) for one in tracker.assess(view_of("Lff")).findings] == expected
+
+
+def test_a_stuck_member_lags_and_one_that_was_polled_earlier_does_not(tracker):
+    for place, at, index in ((0, 99, 10_000), (1, 99, 10_000), (0, 100, 30_000), (2, 100, 10_000)):
+        tracker.take_poll(poll_of(place, Vitals(commit_index=index, applied_index=index), at))
+    health = tracker.assess(view_of("Lff"))
+    assert [member.lag_entries for member in health.members] == [0, 0, 20_000]
+    assert (health.state, health.commits_per_s) == ("degraded", pytest.approx(20_000))
+
+
+def test_the_record_adds_up_a_recurring_finding(tracker):
+    record = HealthRecord()
+    for at, members in enumerate(("Lff", "Lfx", "Lfx", "Lff", "Lfx", "Lff")):
+        record.take(tracker.assess(view_of(members, at)))
+    assert [(one.first_at, one.times, one.seconds, one.active) for one in record.seen] == [(1, 2, 3, False)]
+
+
+def test_counters_do_not_decrease_when_later_evidence_corrects_them():
+    watched = Watched()
+    endpoint = MetricsEndpoint(("127.0.0.1", 0), watched, lambda: 0, lambda: 103.0)
+
+    def counters():
+        with urlopen(endpoint.url) as response:
+            families = text_string_to_metric_families(response.read().decode())
+        return [sample.value for family in families if family.type == "counter" for sample in family.samples]
+
+    try:
+        watched.take(view_of("Lff", 100.0))
+        watched.take(view_of("xnn", 101.0))
+        watched.causes[50.0] = ElectionCause.UNKNOWN
+        before = counters()
+        watched.take(replace(view_of("xLf", 103.0), leader_since=102.5))
+        watched.causes[50.0] = ElectionCause.SPURIOUS
+        assert watched.without_leader_s(103.0) == 1.5
+        assert sum(before) == 1 + 2.0
+        assert counters() == before
+    finally:
+        endpoint.close()

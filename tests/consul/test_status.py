@@ -1,0 +1,38 @@
+"""`status` on real Consul."""
+
+import pytest
+
+from tests.support.consul import consul_cluster
+from tests.support.health import status_of
+from tests.support.waiting import wait_for
+
+pytestmark = pytest.mark.consul
+
+
+def test_a_healthy_cluster(consul, tmp_path):
+    consul.http.delete(f"{consul.urls[0]}/v1/kv/absent").raise_for_status()  # a recent write to the Raft log
+    code, status = status_of(consul.urls, tmp_path)
+    assert (code, status["health"], status["failure_tolerance"], status["findings"]) == (0, "healthy", 1, [])
+    leader = consul.leader()
+    for server, member in zip(consul.servers, status["members"], strict=True):
+        assert (member["name"], member["endpoint"], member["voter"]) == (server.name, server.url, True)
+        assert member["role"] == ("leader" if server is leader else "follower")
+        assert member["lag_entries"] < 10
+        assert member["fsync_p99_ms"] > 0
+        assert (member["db_size_bytes"], member["alarms"]) == (None, None)
+
+
+def test_missing_metrics_and_a_dead_server_seen_through_a_client_agent(tmp_path):
+    autopilot = {"cleanup_dead_servers": False, "server_stabilization_time": "1s"}
+    with consul_cluster(clients=1, config={"autopilot": autopilot}) as cluster:
+        agent = cluster.clients[0].url
+        code, status = status_of([*cluster.urls, agent], tmp_path)
+        assert (code, status["members"][-1]["role"], status["members"][-1]["voter"]) == (0, "proxy", False)
+        assert "prometheus_retention_time" in status["findings"][0]["advice"]
+        dead = cluster.followers()[0]
+        dead.kill()
+        wait_for(lambda: '"failed"' in cluster.http.get(f"{agent}/v1/operator/autopilot/health").text)
+        for endpoints in (cluster.urls, [agent]):
+            code, status = status_of(endpoints, tmp_path)
+            assert (code, status["health"]) == (14, "degraded")
+            assert dead.name in [member["name"] for member in status["members"] if member["role"] == "down"]
