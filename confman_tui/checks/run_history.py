@@ -21,3 +21,5 @@ class RunHistory:
     """Of the load, warm-up included, in seconds since the epoch."""
     system: str = ""
     """``confman``, ``etcd`` or ``consul``: they promise different things."""
+    leaders_lost: Sequence[tuple[float, str]] = ()
+    """When each election began, and the old leader."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum
+from typing import Literal
 
 from confman_tui.core.errors import EXIT_LOST, EXIT_OK, EXIT_UNJUDGED, ExitReason
 
@@ -39,6 +40,25 @@ class Evidence:
 
     notes: tuple[str, ...] = ()
     bars: tuple[Bar, ...] = ()
+    origin: float | None = None
+    """Where the axis has its zero, usually the run's start; None: at the first bar."""
+    unit: Literal["s", "line"] = "s"
+    """The times of a history file are its line numbers."""
+
+    @property
+    def span(self) -> tuple[float, float]:
+        """The earliest and the latest time of the bars, of which there must be one."""
+        times = [at for bar in self.bars for at in (bar.start, bar.end)]
+        return min(times), max(times)
+
+    @property
+    def zero(self) -> float:
+        """The time from which the axis counts."""
+        return self.span[0] if self.origin is None else self.origin
+
+    def time_text(self, at: float) -> str:
+        """A time as the axis shows it."""
+        return f"{at - self.zero:.3f} s" if self.unit == "s" else f"line {at:.0f}"
 
 
 @dataclass(frozen=True, slots=True)

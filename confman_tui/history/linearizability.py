@@ -13,10 +13,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass
-from typing import Generic, TypeVar
+from typing import Generic, NamedTuple, TypeVar
 
 MOST_STEPS = 2_000_000
 """Most steps of the search, which take some seconds."""
+_TRIES_PER_STEP = 16
+"""A step is one new combination. Fruitless tries and large sets count too, so that time and memory are bounded."""
 
 Op = TypeVar("Op")
 State = TypeVar("State", bound=Hashable)
@@ -36,25 +38,13 @@ class Interval(Generic[Op]):
     """Infinite: its outcome is unknown. It must be one that the object allows in any state."""
 
 
-def linearizable(
-    history: Sequence[Interval[Op]], initial: State, apply: Apply[State, Op], most_steps: int = MOST_STEPS
-) -> bool | None:
-    """Whether the history of one object is linearizable; None where the search gave up undecided.
-
-    Args:
-        history: in any order. Of equal times, starts count as before ends, so that those operations are concurrent.
-        initial: the object's state before the first of them.
-        apply: what the object alone does.
-        most_steps: see `MOST_STEPS`.
-    """
-    search = _Search(history, initial, apply)
-    return search.run(most_steps)
-
-
-class _Search(Generic[Op, State]):
+class Search(Generic[Op, State]):
     """Starts and ends in the order of time, as a doubly linked list from which placed operations are removed."""
 
     def __init__(self, history: Sequence[Interval[Op]], initial: State, apply: Apply[State, Op]) -> None:
+        """``history`` may be in any order. Of equal times, starts count as before ends."""
+        self.steps = 0
+        self._furthest = 0
         self._operations = sorted(history, key=lambda one: one.start)
         self._apply = apply
         self._state = initial
@@ -70,37 +60,37 @@ class _Search(Generic[Op, State]):
         self._left = len(self._end_of)
         """Operations that have not been placed yet."""
 
-    def run(self, most_steps: int) -> bool | None:
-        """See `linearizable`."""
-        placed = 0  # a bit for each operation that has its place
+    @property
+    def culprit(self) -> Op:
+        """Once `run` has returned False: the first operation by whose end no order is left."""
+        return self._operations[self._number[self._furthest]].operation
+
+    def run(self, most_steps: int = MOST_STEPS) -> bool | None:
+        """Whether the history is linearizable; None if that is still open after this many steps."""
+        placed = _Placed(0, 0)
         tried: set[tuple[int, int, State]] = set()
-        path: list[tuple[int, State]] = []
-        place, steps = self._next[0], 0
+        path: list[tuple[int, _Placed, State]] = []
+        place, work = self._next[0], 0
         while self._left:
-            if not self._is_end[place]:
-                number = self._number[place]
-                fits, state = self._apply(self._state, self._operations[number].operation)
-                if fits:
-                    after = placed | 1 << number
-                    seen = (*_compact(after), state)
-                    if seen not in tried:
-                        tried.add(seen)
-                        path.append((place, self._state))
-                        placed = after
-                        self._state = state
-                        self._take(place)
-                        place = self._next[0]
-                        steps += 1
-                        if steps > most_steps:
-                            return None
-                        continue
-                place = self._next[place]
-                continue
-            if not path:
-                return False
-            place, self._state = path.pop()
-            placed &= ~(1 << self._number[place])
-            self._put_back(place)
+            work += 1
+            self.steps = work // _TRIES_PER_STEP
+            if self.steps > most_steps:
+                return None
+            if self._is_end[place]:
+                self._furthest = max(self._furthest, place)
+                if not path:
+                    return False
+                place, placed, self._state = path.pop()
+                self._put_back(place)
+            else:
+                fits, state = self._apply(self._state, self._operations[self._number[place]].operation)
+                if fits and (*(after := placed.plus(self._number[place])), state) not in tried:
+                    tried.add((*after, state))
+                    work += _TRIES_PER_STEP + after.later.bit_length() // 64
+                    path.append((place, placed, self._state))
+                    placed, self._state = after, state
+                    self._take(place)
+                    place = 0
             place = self._next[place]
         return True
 
@@ -127,8 +117,15 @@ class _Search(Generic[Op, State]):
             self._before[after] = place
 
 
-def _compact(bits: int) -> tuple[int, int]:
-    """The same set in less memory: usually, all operations up to some number have been placed."""
-    rest = ~bits
-    lowest = (rest & -rest).bit_length() - 1
-    return lowest, bits >> lowest
+class _Placed(NamedTuple):
+    """A set of operations that stays small however long the history is."""
+
+    first: int
+    """All with a lower number are in it."""
+    later: int
+    """A bit for each from ``first`` on."""
+
+    def plus(self, number: int) -> _Placed:
+        bits = self.later | 1 << (number - self.first)
+        full = (bits ^ (bits + 1)).bit_length() - 1
+        return _Placed(self.first + full, bits >> full)

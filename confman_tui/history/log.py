@@ -13,6 +13,8 @@ from confman_tui.history.write_outcome import WriteOutcome
 
 RECORD = Struct("<BBB6sHQddIq")
 """Kind, outcome, key prefix, key digits, node, value, start, end, client, revision. Saved histories have this form."""
+MOST_SAVED = 1_400_000
+"""Most operations of a saved history: 66 MB before compression."""
 _KIND, _OUTCOME = 0, 1
 """Offsets in a record."""
 _CHUNK_BYTES = 1 << 18

@@ -33,6 +33,8 @@ class Kind(IntEnum):
     LEASE_GRANT = 12
     LEASE_RENEW = 13
     LEASE_CHECK = 14
+    VERIFY = 32
+    """The read-back of a written key after the run."""
 
     @property
     def label(self) -> str:

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass
 from math import inf
 
 from confman_tui.history.linearizability import Interval
-from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
 
@@ -40,29 +41,31 @@ def reader_name(read: Operation) -> str:
     return "writer" if read.client == WRITER else read.node
 
 
-def history_of(writes: Iterable[Operation], reads: Iterable[Operation]) -> list[Interval[Operation]]:
-    """The history of one register for the search, without refused writes and reads without a value, which prove
-    nothing.
+def history_of(operations: Sequence[Operation]) -> list[Interval[Operation]]:
+    """The history of one register for the search, without failed operations, which had no effect.
 
-    Each value is written once. So no write need be without an end, which is what makes a search long: where the outcome
-    is unknown, a value that was read had been written by the end of that read, and one that nobody read may as well
-    never have been.
+    Indeterminate writes have no end, which is what makes a search long. But one whose value nobody may have seen may as
+    well not have happened, and the only write of a value happened before that value was first seen.
     """
-    answered = [read for read in reads if read.ok]
-    read_by: dict[int, float] = {}
-    for read in answered:
-        read_by[read.value] = min(read.end, read_by.get(read.value, inf))
-    history: list[Interval[Operation]] = [Interval(read, read.start, read.end) for read in answered]
-    for write in writes:
-        if write.outcome is WriteOutcome.ACKNOWLEDGED:
-            history.append(Interval(write, write.start, write.end))
-        elif write.outcome is WriteOutcome.UNKNOWN and write.value in read_by:
-            history.append(Interval(write, write.start, max(write.start, read_by[write.value])))
-    return history
+    done = [one for one in operations if one.ok]
+    open_ = [one for one in operations if one.outcome is WriteOutcome.UNKNOWN and one.kind is not Kind.REGISTER_READ]
+    seen_by = {one.revision: inf for one in open_ if one.kind is Kind.CAS}
+    for one in done:
+        if one.kind is not Kind.REGISTER_WRITE:
+            seen = one.revision if one.kind is Kind.CAS else one.value
+            seen_by[seen] = min(one.end, seen_by.get(seen, inf))
+    written = Counter([NO_VALUE, *(one.value for one in (*done, *open_) if one.kind is not Kind.REGISTER_READ)])
+    return [Interval(one, one.start, one.end) for one in done] + [
+        Interval(one, one.start, max(one.start, seen_by[one.value]) if written[one.value] == 1 else inf)
+        for one in open_
+        if one.value in seen_by
+    ]
 
 
 def apply(state: int, operation: Operation) -> tuple[bool, int]:
-    """The sequential behaviour of a register. Its state is its value, 0 before the first write."""
-    if operation.kind is Kind.REGISTER_WRITE:
-        return True, operation.value
-    return operation.value == state, state
+    """The sequential behaviour of a register, whose state is its value. A CAS expects `Operation.revision`."""
+    if operation.kind is Kind.REGISTER_READ:
+        return operation.value == state, state
+    if operation.kind is Kind.CAS and operation.revision != state:
+        return not operation.ok, state
+    return True, operation.value

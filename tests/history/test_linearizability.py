@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.history.linearizability import Interval, linearizable
+from confman_tui.history.linearizability import Interval, Search
 from tests.support.every_order import fits_in_some_order
 
 RECORDED = json.loads((Path(__file__).parents[1] / "data/linearizability/etcd.json").read_text())["histories"]
@@ -40,7 +40,7 @@ def interval(recorded):
 def test_verdicts_are_those_of_porcupine_on_its_own_histories(history):
     operations = [interval(recorded) for recorded in history["operations"]]
     assert len(operations) > 50
-    assert linearizable(operations, None, apply) is history["linearizable"]
+    assert Search(operations, None, apply).run() is history["linearizable"]
 
 
 values = st.integers(0, 2)
@@ -62,21 +62,21 @@ def intervals(draw):
 @settings(max_examples=300, deadline=None)
 @given(st.lists(intervals(), max_size=6))
 def test_verdicts_are_those_of_trying_every_order(history):
-    assert linearizable(history, None, apply) is fits_in_some_order(history, None, apply)
+    assert Search(history, None, apply).run() is fits_in_some_order(history, None, apply)
 
 
 @pytest.mark.slow
 @settings(max_examples=2000, deadline=None)
 @given(st.lists(intervals(), min_size=5, max_size=8))
 def test_verdicts_are_those_of_trying_every_order_of_up_to_eight(history):
-    assert linearizable(history, None, apply) is fits_in_some_order(history, None, apply)
+    assert Search(history, None, apply).run() is fits_in_some_order(history, None, apply)
 
 
 def test_a_search_that_would_take_too_long_gives_no_verdict():
     # Sixteen writes at one time, and a read of what none of them wrote: each set of writes is tried.
     history: list[Interval[Operation]] = [Interval(("write", (number,), True), 0, 100) for number in range(16)]
     history.append(Interval(("read", (99,), True), 50, 60))
-    assert linearizable(history, None, apply, most_steps=1000) is None
+    assert Search(history, None, apply).run(most_steps=1000) is None
 
 
 def test_a_long_history_is_judged_in_little_memory():
@@ -84,4 +84,4 @@ def test_a_long_history_is_judged_in_little_memory():
     for number in range(20_000):
         history.append(Interval(("write", (number,), True), 2 * number, 2 * number + 1.5))
         history.append(Interval(("read", (number,), True), 2 * number + 1, 2 * number + 1.9))
-    assert linearizable(history, None, apply) is True
+    assert Search(history, None, apply).run() is True

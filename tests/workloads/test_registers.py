@@ -14,7 +14,7 @@ from confman_tui.clients.client import ConfmanClient
 from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.core.clock import now
 from confman_tui.core.shared_times import SharedWriteTimes
-from confman_tui.history.linearizability import linearizable
+from confman_tui.history.linearizability import Search
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.register import RegisterPace, apply, history_of, reader_name
 from confman_tui.history.write_outcome import WriteOutcome
@@ -171,10 +171,10 @@ async def test_over_thirty_pauses_of_leaders_each_verdict_is_that_of_trying_ever
                 writes = [write for write in watched.writes if write.key == key]
                 reads = [read for read in watched.reads if read.key == key]
                 for seen in (reads, with_an_older_value(reads, Random(pause))):
-                    history = history_of(writes, seen)
+                    history = history_of([*writes, *seen])
                     # On a busy machine requests may overlap so much that there are too many orders to try.
                     with contextlib.suppress(TooManyOrders):
                         verdicts.append(fits_in_some_order(history, 0, apply))
-                        assert linearizable(history, 0, apply) is verdicts[-1]
+                        assert Search(history, 0, apply).run() is verdicts[-1]
     assert len(verdicts) >= 60
     assert set(verdicts) == {True, False}

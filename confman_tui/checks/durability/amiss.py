@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from confman_tui.checks.durability.node_reader import NodeReader
-from confman_tui.checks.durability.rules import Demand, KeyState, suspicious
+from confman_tui.checks.durability.rules import Demand
 from confman_tui.checks.durability.slices import CHUNK, Slice
 
 
@@ -20,8 +20,8 @@ class _Namespace:
     demands: dict[str, Demand] = field(default_factory=dict)
     first: dict[str, tuple[str, ...]] = field(default_factory=dict)
     """For each key, the nodes on which it was missing or wrong at first."""
-    seen: dict[str, dict[str, KeyState]] = field(default_factory=dict)
-    """The last state on each node."""
+    seen: dict[str, dict[str, int]] = field(default_factory=dict)
+    """The last digest on each node."""
 
 
 class Amiss:
@@ -35,14 +35,14 @@ class Amiss:
         """Number of keys."""
         return self._count
 
-    def add(self, work: Slice, key: str, shown: Mapping[str, KeyState]) -> None:
-        """Add a key of a slice, with its state on each node."""
+    def add(self, work: Slice, key: str, shown: Mapping[str, int]) -> None:
+        """Add a key of a slice, with its digest on each node."""
         entries = work.others + len(work.demands)
         held = self._namespaces.setdefault(work.namespace, _Namespace(entries))
         demand = held.demands[key] = work.demands[key]
-        held.first[key] = tuple(node for node, state in shown.items() if suspicious(demand, state))
-        for node, state in shown.items():
-            held.seen.setdefault(node, {})[key] = state
+        held.first[key] = tuple(node for node, digest in shown.items() if demand.violated_by(digest))
+        for node, digest in shown.items():
+            held.seen.setdefault(node, {})[key] = digest
         self._count += 1
 
     def keys(self) -> Iterator[tuple[Slice, str, tuple[str, ...]]]:
@@ -52,8 +52,8 @@ class Amiss:
             for key, nodes in held.first.items():
                 yield work, key, nodes
 
-    def shown(self, work: Slice, key: str, nodes: Collection[str]) -> dict[str, KeyState]:
-        """The last state of a key on these nodes."""
+    def shown(self, work: Slice, key: str, nodes: Collection[str]) -> dict[str, int]:
+        """The last digest of a key on these nodes."""
         seen = self._namespaces[work.namespace].seen
         return {node: seen[node][key] for node in nodes if key in seen.get(node, ())}
 
@@ -63,10 +63,10 @@ class Amiss:
         for namespace, held in self._namespaces.items():
             for node in nodes:
                 keys = []
-                for number, (key, state) in enumerate(held.seen.get(node, {}).items()):
+                for number, (key, digest) in enumerate(held.seen.get(node, {}).items()):
                     if number % CHUNK == 0:
                         await asyncio.sleep(0)
-                    if suspicious(held.demands[key], state):
+                    if held.demands[key].violated_by(digest):
                         keys.append(key)
                 if keys:
                     found.setdefault(node, {})[namespace] = keys

@@ -107,12 +107,12 @@ class LateWrites:
         self, reader: NodeReader, work: Slice, configured: Sequence[str], reading: LateReading
     ) -> None:
         wanted, found = tuple(work.demands), dict[str, BrokenKey]()
-        seen: dict[str, dict[str, KeyState]] = {node: {} for node in reader.nodes}
+        seen: dict[str, dict[str, int]] = {node: {} for node in reader.nodes}
         await asyncio.gather(*(reader.read(work, node, wanted, seen[node]) for node in seen))
         for number, key in enumerate(wanted):
             if number % CHUNK == 0:
                 await asyncio.sleep(0)
-            shown = {node: states[key] for node, states in seen.items() if key in states}
+            shown = {node: work.demands[key].see(found_on[key]) for node, found_on in seen.items() if key in found_on}
             name = f"{work.namespace}/{key}"
             if KeyState.PHANTOM in shown.values() and name not in self._known:
                 self._known.add(name)

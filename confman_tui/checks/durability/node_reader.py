@@ -1,5 +1,5 @@
 """Reads the keys of recorded writes from the nodes, by listing or one by one, whichever is cheaper, and notes their
-state.
+digests.
 
 A node that stays unreadable is given up; a stop ends all reading soon.
 """
@@ -12,12 +12,12 @@ from contextlib import aclosing, suppress
 from functools import partial
 from typing import Protocol, TypeVar
 
-from confman_tui.checks.durability.rules import KeyState
-from confman_tui.checks.durability.slices import CHUNK, Slice
+from confman_tui.checks.durability.slices import Slice
 from confman_tui.clients.api import RETRYABLE
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import ClusterError
+from confman_tui.history.operation import NO_VALUE
 from confman_tui.history.write_outcome import value_digest
 
 CONCURRENCY = 8
@@ -98,25 +98,22 @@ class NodeReader:
         with suppress(StoppedError):
             await unless_stopped(asyncio.gather(*reads), self._stop)
 
-    async def read(self, work: Slice, node: str, keys: Sequence[str], seen: dict[str, KeyState]) -> None:
-        """Read the keys from one node and note their state; incomplete if the node is given up or reading is
+    async def read(self, work: Slice, node: str, keys: Sequence[str], seen: dict[str, int]) -> None:
+        """Read the keys from one node and note their digests; incomplete if the node is given up or reading is
         stopped."""
         entries = work.others + len(work.demands)
         bulk = entries * self._payload <= LISTING_BYTES and self._payload < BLOB_BYTES
         try:
             if bulk and len(keys) * LISTED_PER_READ >= entries:
                 absent = await self._try(node, lambda: self._list(work, node, keys, seen))
-                for number, key in enumerate(absent):
-                    if number % CHUNK == 0:
-                        await asyncio.sleep(0)
-                    seen[key] = work.demands[key].see(None)
+                seen.update(dict.fromkeys(absent, NO_VALUE))
                 return
             left = iter(keys)
             await asyncio.gather(*(self._walk(work, node, left, seen) for _ in range(CONCURRENCY)))
         except _GivenUpError:
             return
 
-    async def _list(self, work: Slice, node: str, keys: Sequence[str], seen: dict[str, KeyState]) -> set[str]:
+    async def _list(self, work: Slice, node: str, keys: Sequence[str], seen: dict[str, int]) -> set[str]:
         """Notes the keys found in one node's listing, and returns the missing ones. Ends early after a stop."""
         absent, found = set(keys), 0
         async with aclosing(self._client.each_entry(node, work.namespace)) as entries:
@@ -124,7 +121,7 @@ class NodeReader:
                 if entry.key not in absent:
                     continue
                 absent.discard(entry.key)
-                seen[entry.key] = work.demands[entry.key].see(value_digest(entry.value))
+                seen[entry.key] = value_digest(entry.value)
                 found += 1
                 if found % REPORT_EVERY == 0:
                     if self._stop.is_set():
@@ -133,12 +130,12 @@ class NodeReader:
                         self.on_found(found)
         return absent
 
-    async def _walk(self, work: Slice, node: str, left: Iterator[str], seen: dict[str, KeyState]) -> None:
+    async def _walk(self, work: Slice, node: str, left: Iterator[str], seen: dict[str, int]) -> None:
         """One of several concurrent tasks that read keys one by one."""
         for key in left:
             async with self._turns:
                 entry = await self._try(node, partial(self._client.get_entry, node, work.namespace, key, self._payload))
-            seen[key] = work.demands[key].see(None if entry is None else value_digest(entry.value))
+            seen[key] = NO_VALUE if entry is None else value_digest(entry.value)
             if len(seen) % REPORT_EVERY == 0 and self.nodes and node == self.nodes[0]:
                 self.on_found(len(seen))
 

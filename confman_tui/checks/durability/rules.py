@@ -19,12 +19,13 @@ majority. For a node that is behind, a missing write proves nothing, but a prese
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
 
+from confman_tui.checks.durability.evidence import Violations
 from confman_tui.history.operation import NO_VALUE, Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.history.write_verdict import Breach, BrokenKey, majority
+from confman_tui.history.write_verdict import Breach, BrokenKey, Verification, majority
 
 
 class KeyState(Enum):
@@ -60,21 +61,27 @@ class Demand:
     """Digests of allowed values."""
     forbidden: tuple[int, ...]
     """Digests of refused writes that differ from all other writes."""
+    write: Operation = field(compare=False)
+    """The last acknowledged write or, without one, the last: the evidence of a violation."""
 
     @property
     def must_exist(self) -> bool:
         """Whether a value is required."""
         return self.outcome is WriteOutcome.ACKNOWLEDGED
 
+    def violated_by(self, digest: int) -> bool:
+        """Whether the value is missing or wrong. Reading again may show the right one, since a follower may lag."""
+        return self.must_exist and digest not in self.allowed
+
     def see(self, digest: int | None) -> KeyState:
-        """The state shown by a read; ``digest`` None: the key does not exist."""
+        """The state shown by a read; ``digest`` None or `NO_VALUE`: the key does not exist."""
         if (NO_VALUE if digest is None else digest) in self.allowed:
             return KeyState.GOOD
         if digest in self.forbidden:
             return KeyState.PHANTOM
         if not self.must_exist:
             return KeyState.NOTHING
-        return KeyState.ABSENT if digest is None else KeyState.OTHER
+        return KeyState.OTHER if digest else KeyState.ABSENT
 
 
 def demand(writes: Iterable[Operation]) -> Demand:
@@ -88,7 +95,7 @@ def demand(writes: Iterable[Operation]) -> Demand:
     refused = {write.value for write in every} - {NO_VALUE}
     kind = WriteOutcome.ACKNOWLEDGED if acknowledged else WriteOutcome.UNKNOWN if unknown else WriteOutcome.REFUSED
     # tuples, because there are millions of these and nearly all have one digest
-    return Demand(kind, tuple(allowed | unknown), tuple(refused - written))
+    return Demand(kind, tuple(allowed | unknown), tuple(refused - written), (acknowledged or every)[-1])
 
 
 class Fate(Enum):
@@ -99,11 +106,6 @@ class Fate(Enum):
     DIVERGED = "diverged"
     NOT_CAUGHT_UP = "not caught up"
     UNPROVEN = "unproven"
-
-
-def suspicious(wanted: Demand, seen: KeyState) -> bool:
-    """Whether the value is missing or wrong. Reading again may show the right one, since a follower may lag."""
-    return wanted.must_exist and seen is not KeyState.GOOD
 
 
 def fate_of(nodes: int, shown: Mapping[str, KeyState], behind: Collection[str] = ()) -> Fate:
@@ -170,6 +172,14 @@ class VerificationCounts:
     broken: list[BrokenKey] = field(default_factory=list)
     phantoms: set[str] = field(default_factory=set)
     """``namespace/key`` of each phantom."""
+    violations: Violations = field(default_factory=Violations)
+
+    def filled_in(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:
+        """A result with these counts. ``outcomes``: the numbers of acknowledged, failed and indeterminate writes."""
+        names = ("checked", "lost", "diverged", "stale", "not_caught_up", "unproven", "recovered", "phantom")
+        counts = {name: getattr(self, name) for name in names}
+        counts.update(zip(("acknowledged", "refused", "unknown"), outcomes, strict=True))
+        return replace(verification, broken=tuple(self.broken), **counts)
 
     def count(
         self,
@@ -207,6 +217,8 @@ class VerificationCounts:
         self.stale += healed and fate in (Fate.KEPT, Fate.UNPROVEN)
         if wanted.outcome is WriteOutcome.UNKNOWN and KeyState.GOOD in states:
             self.recovered += 1
+        if breach is not None:
+            self.violations.add(breach, wanted.write)
         if breach is not None and len(self.broken) < BROKEN_KEPT:
             self.broken.append(broken_key(namespace, key, breach, self.configured, shown, behind))
         return fate

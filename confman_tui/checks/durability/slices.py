@@ -18,6 +18,8 @@ from confman_tui.history.write_outcome import WriteOutcome
 
 SLICE_KEYS = 40_000
 """Most keys of a slice, which take some 40 MB. A larger namespace is listed once per slice."""
+_RECENT = 256
+"""How many of a key's latest writes are searched for replaced ones."""
 CHUNK = 500
 """Number of keys after which to yield to the event loop."""
 
@@ -58,8 +60,8 @@ async def slices_of(
 ) -> AsyncGenerator[Slice, None]:
     """The requirements of one namespace's writes, in slices of at most `SLICE_KEYS` keys, because millions at once
     would need gigabytes. All writes of one key are in the same slice."""
-    several = await _written_again(log, namespace)
-    entries = others + log.count(namespace) - sum(len(writes) - 1 for writes in several.values())
+    several, repeats = await _written_again(log, namespace)
+    entries = others + log.count(namespace) - repeats
     chosen: set[str] | None = None
     if positions is not None:
         wanted = frozenset(positions)
@@ -75,6 +77,9 @@ async def slices_of(
             await asyncio.sleep(0)
         if chosen is None or key in chosen:
             demands[key] = demand(writes)
+        if len(demands) >= SLICE_KEYS:
+            yield Slice(namespace, demands, entries - len(demands))
+            demands = {}
     for number, write in enumerate(log.writes(namespace)):
         if number % CHUNK == 0:
             await asyncio.sleep(0)
@@ -88,8 +93,8 @@ async def slices_of(
         yield Slice(namespace, demands, entries - len(demands))
 
 
-async def _written_again(log: OperationLog, namespace: str) -> dict[str, list[Operation]]:
-    """All writes of keys that may have been written more than once, and of a few others.
+async def _written_again(log: OperationLog, namespace: str) -> tuple[dict[str, list[Operation]], int]:
+    """The writes that still matter of each key that may have been written twice, and how many writes repeat a key.
 
     Runs usually write each key once, so a set of all keys would take hundreds of bytes per key to find nothing. A
     bitmap of the keys' hashes, with 32 bits per write, finds the same keys, and some 3 % of the others by chance.
@@ -107,9 +112,13 @@ async def _written_again(log: OperationLog, namespace: str) -> dict[str, list[Op
             bitmap[place >> 3] |= mask
     del bitmap
     found: dict[str, list[Operation]] = {key: [] for key in again}
+    repeats = -len(again)
     for number, write in enumerate(log.writes(namespace) if again else ()):
         if number % CHUNK == 0:
             await asyncio.sleep(0)
-        if write.key in found:
-            found[write.key].append(write)
-    return found
+        if (writes := found.get(write.key)) is not None:
+            repeats += 1
+            if write.ok:  # a hot key has millions of writes, nearly all replaced by later ones
+                writes[-_RECENT:] = [one for one in writes[-_RECENT:] if not one.ok or one.end >= write.start]
+            writes.append(write)
+    return found, repeats

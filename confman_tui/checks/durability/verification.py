@@ -15,13 +15,15 @@ from dataclasses import replace
 from typing import Literal, Protocol
 
 from confman_tui.checks.durability.amiss import Amiss
+from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.node_reader import PAUSES_S, NodeReader, Reader
-from confman_tui.checks.durability.rules import KeyState, VerificationCounts, suspicious
+from confman_tui.checks.durability.read_back import read_back_operations
+from confman_tui.checks.durability.rules import VerificationCounts
 from confman_tui.checks.durability.slices import CHUNK, SLICE_KEYS, Slice, choose, slices_of
 from confman_tui.clients.leader_requests import Progress
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import Clock, now
-from confman_tui.history.log import OperationLog
+from confman_tui.history.log import MOST_SAVED, OperationLog
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
@@ -67,6 +69,7 @@ async def verify(
     without: Sequence[UnreadNode] = (),
     standing: Standing | None = None,
     phantoms: set[str] | None = None,
+    violations: Violations | None = None,
 ) -> Verification:
     """Read the recorded writes back and compare them. To be called after waiting for nodes that are behind, and before
     any of the keys is removed.
@@ -74,7 +77,7 @@ async def verify(
     Args:
         client: sends the reads. A namespace is listed, or read key by key if only few of its keys are needed, if the
             listing would exceed 256 MB, or if its values are blobs.
-        log: the run's writes.
+        log: the run's writes; gets what was read.
         nodes: base URLs of the nodes to read.
         mode: ``all`` writes; a ``sample``; or ``off``.
         sample: with mode ``sample``, how many acknowledged writes, and at most how many others, are chosen at random.
@@ -88,6 +91,7 @@ async def verify(
         without: the other configured nodes, with the reason why they are not read.
         standing: returns a node's standing; None: all nodes are in step.
         phantoms: gets ``namespace/key`` of each phantom.
+        violations: gets each violated write.
     """
     begun = clock()
     counts, by_probe = log.outcomes(), log.outcomes(PROBE_NAMESPACE)[0]
@@ -102,7 +106,10 @@ async def verify(
         reread_s,
         wait_s,
         progress,
+        log,
+        clock,
     )
+    run.counts.violations = violations or Violations()
     chosen = choose(log, sample) if mode == "sample" else None
     run.total = sum(len(some) for some in chosen.values()) if chosen is not None else log.count()
     await run.check_all(log, chosen, entries_before // max(1, len(log.namespaces)))
@@ -123,7 +130,12 @@ class _ReadBack:
         reread_s: float,
         wait_s: float,
         progress: Progress,
+        log: OperationLog,
+        clock: Clock,
     ) -> None:
+        self._log, self._clock = log, clock
+        self._room = MOST_SAVED - len(log)
+        """Results beyond this number would not be saved. One more is logged, which marks the truncation."""
         self.counts = VerificationCounts((*reader.nodes, *(one.node for one in without)))
         self.total = 0
         self._reader = reader
@@ -162,7 +174,7 @@ class _ReadBack:
     async def check(self, work: Slice) -> None:
         """Reads one slice from all nodes and counts the correct keys; the others are left for `settle`."""
         reader, wanted = self._reader, tuple(work.demands)
-        seen: dict[str, dict[str, KeyState]] = {node: {} for node in reader.nodes}
+        seen: dict[str, dict[str, int]] = {node: {} for node in reader.nodes}
         await reader.all(reader.read(work, node, wanted, seen[node]) for node in seen)
         for number, key in enumerate(wanted):
             if number % CHUNK == 0:
@@ -172,10 +184,10 @@ class _ReadBack:
             if not shown or len(shown) != len(reader.nodes):
                 continue
             demand = work.demands[key]
-            if any(suspicious(demand, state) for state in shown.values()):
+            if any(map(demand.violated_by, shown.values())):
                 self._amiss.add(work, key, shown)
             else:
-                self.counts.count(work.namespace, key, demand, shown)
+                self._count(work, key, shown)
         self._report(self._done)
         if len(self._amiss) >= SLICE_KEYS:
             await self.settle()
@@ -191,14 +203,23 @@ class _ReadBack:
                 await asyncio.sleep(0)
             demand = work.demands[key]
             shown = amiss.shown(work, key, self._reader.nodes)
-            wrong = [node for node, state in shown.items() if suspicious(demand, state)]
+            wrong = [node for node, digest in shown.items() if demand.violated_by(digest)]
             if not shown or (wrong and late is None):
                 continue
             behind = late or {}
             self._late.update({node: behind[node] for node in wrong if node in behind})
             healed = not wrong and any(node in shown for node in first)
-            self.counts.count(work.namespace, key, demand, shown, behind, healed=healed)
+            self._count(work, key, shown, behind, healed=healed)
         self._report(self._done)
+
+    def _count(
+        self, work: Slice, key: str, digests: Mapping[str, int], behind: Collection[str] = (), *, healed: bool = False
+    ) -> None:
+        demand = work.demands[key]
+        if self.counts.checked <= self._room:
+            self._log.extend(read_back_operations(work.namespace, key, digests, behind, healed, self._clock()))
+        shown = {node: demand.see(digest) for node, digest in digests.items()}
+        self.counts.count(work.namespace, key, demand, shown, behind, healed=healed)
 
     async def _read_again(self, amiss: Amiss) -> dict[str, str] | None:
         """Repeats the reads, with growing pauses, until all keys are correct or their nodes are settled: in step for 5
@@ -249,23 +270,9 @@ class _ReadBack:
     def result(self, outcomes: tuple[int, int, int], seconds: float) -> Verification:
         """The result. ``outcomes``: numbers of acknowledged, refused and unknown writes in the log."""
         counts, nodes = self.counts, len(self.counts.configured)
-        found = Verification(
-            *outcomes,
-            lost=counts.lost,
-            diverged=counts.diverged,
-            stale=counts.stale,
-            not_caught_up=counts.not_caught_up,
-            unproven=counts.unproven,
-            recovered=counts.recovered,
-            phantom=counts.phantom,
-            checked=counts.checked,
-            seconds=seconds,
-            broken=tuple(counts.broken),
-            without=self.without,
-            unread=self._unread,
-            nodes_read=nodes - len(self.without) if counts.checked else 0,
-            nodes=nodes,
-        )
+        read = nodes - len(self.without) if counts.checked else 0
+        found = Verification(seconds=seconds, without=self.without, unread=self._unread, nodes_read=read, nodes=nodes)
+        found = counts.filled_in(found, outcomes)
         return replace(found, note="; ".join(self._notes(found)))
 
     @property

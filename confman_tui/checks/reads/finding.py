@@ -1,15 +1,46 @@
-"""The finding of the reads check, and the text for a single stale read."""
+"""The reads check, and the text for a single stale read."""
 
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import islice
 
-from confman_tui.checks.reads.judgement import Promise, ReadsVerdict, StaleRead
+from confman_tui.checks.reads.evidence import unexplained
+from confman_tui.checks.reads.judgement import Promise, ReadsVerdict, StaleRead, judge
+from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
 from confman_tui.history.finding import Finding, Status
+from confman_tui.history.operation import Kind, Operation
 
 CHECK = "reads"
+MOST_READS = 250_000
+"""Most reads of a run that are checked, enough for some hours."""
+
+
+def check_reads(history: RunHistory, *, strict: bool = False) -> tuple[ReadsVerdict, Finding]:
+    """Check the reads of a run's registers."""
+    every, culprits = history.log.of(Kind.REGISTER_READ), list[Operation]()
+    reads = list(islice(every, MOST_READS))
+    dropped = sum(1 for _ in every)
+    writes = [one for one in history.log.of(Kind.REGISTER_WRITE) if not dropped or one.start <= reads[-1].end]
+    verdict = judge(writes, reads, history.faults, on_unexplained=culprits.append)
+    if dropped:
+        note = "; ".join(filter(None, (verdict.note, f"the last {dropped:,} reads were not checked")))
+        verdict = replace(verdict, linearizable=False if verdict.unexplained else None, enough=False, note=note)
+    finding = reads_finding(verdict, strict=strict)
+    if not culprits:
+        return verdict, finding
+    first = min(culprits, key=lambda read: read.start)
+    evidence, node = unexplained(first, [*writes, *reads]), short_names([first.node])[first.node]
+    about = [
+        f"Seen as: {stale_words(one, node)}."
+        for one in verdict.broken
+        if (one.at, one.node) == (first.start, first.node)
+    ]
+    return verdict, replace(
+        finding, evidence=replace(evidence, notes=(*evidence.notes, *about), origin=history.started)
+    )
 
 
 def reads_finding(v: ReadsVerdict, *, strict: bool = False) -> Finding:

@@ -20,15 +20,13 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
 from enum import StrEnum
-from itertools import islice
 
-from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import Fault
-from confman_tui.history.linearizability import MOST_STEPS, linearizable
-from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.linearizability import MOST_STEPS, Search
+from confman_tui.history.operation import Operation
 from confman_tui.history.register import GARBAGE, NOT_READY, WRITER, apply, history_of, reader_name
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.fault_kinds import HURTING
@@ -36,8 +34,6 @@ from confman_tui.settings.fault_kinds import HURTING
 LEAST_READS = 20
 """Least answered reads of a register for a verdict."""
 MOST_LISTED = 1000
-MOST_READS = 250_000
-"""Most reads of a run that are checked, enough for some hours."""
 AFTER_FAULT_S, AFTER_OWN_FAULT_S = 5.0, 60.0
 """How long after its end a fault is blamed for a stale read, from another node and from the faulty one: Confman may
 take half a minute to catch up."""
@@ -121,19 +117,6 @@ class ReadsVerdict:
         return self.linearizable is False or self.wrong > 0
 
 
-def check_reads(history: RunHistory) -> ReadsVerdict:
-    """Check the reads of a run's registers."""
-    every = history.log.of(Kind.REGISTER_READ)
-    reads = list(islice(every, MOST_READS))
-    dropped = sum(1 for _ in every)
-    writes = [one for one in history.log.of(Kind.REGISTER_WRITE) if not dropped or one.start <= reads[-1].end]
-    verdict = judge(writes, reads, history.faults)
-    if not dropped:
-        return verdict
-    note = "; ".join(filter(None, (verdict.note, f"the last {dropped:,} reads were not checked")))
-    return replace(verdict, linearizable=False if verdict.unexplained else None, enough=False, note=note)
-
-
 def judge(
     writes: Sequence[Operation],
     reads: Sequence[Operation],
@@ -141,6 +124,7 @@ def judge(
     *,
     least_reads: int = LEAST_READS,
     most_steps: int = MOST_STEPS,
+    on_unexplained: Callable[[Operation], None] = lambda read: None,
 ) -> ReadsVerdict:
     """Check all registers. The writes of each come in the order of sending; ``most_steps`` is for all together."""
     broken: list[StaleRead] = []
@@ -157,7 +141,9 @@ def judge(
             register.add(write)
         answered = sorted((read for read in of_reads if read.ok), key=lambda read: read.start)
         broken += [one for read in answered if (one := register.broken_by(read, faults)) is not None]
-        verdict = linearizable(history_of(of_writes, answered), 0, apply, most_steps // len(by_key))
+        search = Search(history_of([*of_writes, *answered]), 0, apply)
+        if (verdict := search.run(most_steps // len(by_key))) is False:
+            on_unexplained(search.culprit)
         # a violation counts however few reads there were
         if len(answered) < least_reads and verdict is not False:
             few, verdict = few + 1, None

@@ -25,6 +25,7 @@ from confman_tui.results.graphs.of_latency import histogram_graph, percentile_gr
 from confman_tui.results.graphs.of_series import series_graphs
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.reports.drawing import LEFT, WIDTH, Picture, picture
+from confman_tui.results.reports.evidence_picture import evidence_picture
 from confman_tui.results.reports.model import RunReport
 from confman_tui.results.reports.story import Story
 from confman_tui.results.reports.time_pictures import over_time, waterfall
@@ -46,6 +47,7 @@ class Page:
     """The pictures that zoom together."""
     data: Markup
     """The data that the script shows under the pointer, as JSON."""
+    evidence: tuple[Picture, ...]
     waterfall: Picture | None
     latency: tuple[Picture, ...]
     series: tuple[Picture, ...]
@@ -121,6 +123,7 @@ def _page(report: RunReport, anchor: str) -> Page:
         report=report,
         time=tuple(over_time(story)) if story is not None else (),
         data=_json(_hover_data(story)) if story is not None else Markup("null"),
+        evidence=tuple(filter(None, map(evidence_picture, report.findings))),
         waterfall=waterfall(report.measured),
         latency=_of_latencies(_latencies(report)),
         series=tuple(map(picture, series_graphs(report.series))) if report.series is not None else (),

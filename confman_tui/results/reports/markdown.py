@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from confman_tui import __version__
 from confman_tui.results.reports.model import RunReport
+from confman_tui.results.tables.evidence import evidence_table
 from confman_tui.results.tables.findings import findings_table
 from confman_tui.results.tables.markdown import as_markdown, escaped
 from confman_tui.results.tables.model import Table, Tone
@@ -48,7 +49,8 @@ def _run(report: RunReport, rows: int) -> str:
         ]
         blocks.append("\n".join(["| | | |", "|---|--:|---|", *(f"| {a} | {b} | {c} |" for a, b, c in cells)]))
     blocks += [f"> ⚠️ {escaped(text)}" for text in report.warnings[:rows]]
-    shown = (findings_table(report.findings), report.thresholds, *report.wide_tables, *report.tables)
+    checks = (findings_table(report.findings), *map(evidence_table, report.findings))
+    shown = (*checks, report.thresholds, *report.wide_tables, *report.tables)
     blocks += [as_markdown(table.first(rows)) for table in shown if table]
     if report.limits:
         lines = "\n".join(f"- {escaped(text)}" for text in report.limits[:rows])

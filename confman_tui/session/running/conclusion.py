@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 
-from confman_tui.checks.reads.finding import reads_finding
-from confman_tui.checks.reads.judgement import check_reads
+from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
+from confman_tui.history.finding import Status
+from confman_tui.results.files.history_file import save_history, truncation
+from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.events import CheckEnded, Phase
 from confman_tui.session.running.fault_conductor import wait_for_recovery
@@ -17,7 +19,7 @@ from confman_tui.session.session import Session
 
 
 async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = False) -> ScenarioResult:
-    """Close the run's history, read its writes back and run the checks. To be called when the load has ended.
+    """Close the run's history, read its writes back, run the checks and save it. For when the load has ended.
 
     ``open_ended``: the run has no duration, so it was not stopped early unless the user stopped it.
     """
@@ -30,15 +32,21 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
     cluster.monitor.drain()
     log, started = cluster.monitor.stop_booking(), outcome.started - run.plan.warmup_s
     await wait_for_recovery(session)
-    history = RunHistory(log, tuple(cluster.incidents.faults), started, outcome.ended, run.plan.access.system)
+    lost = [(one.origin, one.old_leader or "") for one in run.account.elections]
+    history = RunHistory(log, tuple(cluster.incidents.faults), started, outcome.ended, run.plan.access.system, lost)
     # if the program is ending, this returns at once and reports that the writes were not checked
-    verification = await verify_run(session, run, log) if run.plan.write_share > 0 else None
+    verification = await verify_run(session, run, history) if run.plan.write_share > 0 else None
     # checks may compute for seconds, which must not block the session
     findings = await asyncio.to_thread(run_checks, history)
-    reads = await asyncio.to_thread(check_reads, history) if has_registers else None
-    if reads is not None:
-        findings.append(reads_finding(reads, strict=session.settings.check_reads == "strict"))
-    findings += filter(None, [run.faults.finding(run.account.elections)])
+    reads = None
+    if has_registers:
+        reads, finding = await asyncio.to_thread(check_reads, history, strict=session.settings.check_reads == "strict")
+        findings.append(finding)
+    try:
+        if run.folder is not None and not await asyncio.to_thread(save_history, run.folder.path, history):
+            findings.append(truncation(Status.WARNING))
+    except ResultsError as error:
+        run.report_unwritten(str(error))
     for finding in findings:
         session.emit(CheckEnded(run.name, finding))
     run.findings += findings

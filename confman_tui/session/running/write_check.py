@@ -5,12 +5,14 @@ from __future__ import annotations
 import contextlib
 from dataclasses import replace
 
+from confman_tui.checks.durability.evidence import Violations
+from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.verification import verify
+from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.caught_up import Behind, CatchUp, awaited
 from confman_tui.cluster.states import ClusterView
-from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.saving.run_recorder import ScenarioRun
@@ -20,11 +22,12 @@ from confman_tui.session.target.dataset import Progress
 from confman_tui.settings.fault_kinds import AWAY, CUT_OFF, HURTING
 
 
-async def verify_run(session: Session, run: ScenarioRun, log: OperationLog) -> Verification:
+async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
     """Read the run's acknowledged writes back from every node that answers, after waiting for nodes that are behind
     (see `awaited`), and keep the refused ones to read them once more later. Nodes that don't answer, and those cut off
     by this program, are left out, and the result names them."""
     cluster, settings, phantoms = session.cluster, session.settings, set[str]()
+    log, violations = history.log, Violations()
     standing = _Standing(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
     wanted = settings.verify.mode != "off" and log.count()
     absent = await _wait_for_all_caught_up(session, standing, f"{log.count()} writes") if wanted else ()
@@ -43,6 +46,7 @@ async def verify_run(session: Session, run: ScenarioRun, log: OperationLog) -> V
         wait_s=settings.wait_s,
         standing=standing,
         phantoms=phantoms,
+        violations=violations,
     )
     read = cluster.monitor.view.readable
     skipped = [member.name for member in cluster.monitor.membership.members if member.endpoint not in read]
@@ -51,6 +55,7 @@ async def verify_run(session: Session, run: ScenarioRun, log: OperationLog) -> V
         verification = replace(verification, note="; ".join(filter(None, (verification.note, note))))
     if verification.asked and session.late is not None:
         await session.late.keep(run, log, phantoms)
+    run.findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))
     session.emit(VerificationEnded(run.name, verification))
     return verification
 

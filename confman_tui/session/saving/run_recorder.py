@@ -258,7 +258,7 @@ class ScenarioRun:
                 new[node], self._scraped[node] = activity, activity.until
         return new
 
-    def _report(self, trouble: str) -> None:
+    def report_unwritten(self, trouble: str) -> None:
         """Report a file that can't be written, at once and only once. Empty: there is no problem."""
         if trouble and trouble not in self._reported:
             self._reported.add(trouble)
@@ -275,7 +275,7 @@ class ScenarioRun:
         """
         names, at = (self.name, self.stem), self._clock()
         files = self._files = RunFiles(
-            self.plan, self.settings, self.folder, names, self._monitor.nodes, at, self._report
+            self.plan, self.settings, self.folder, names, self._monitor.nodes, at, self.report_unwritten
         )
         self._cluster.watch.begin_run()
         used_before = self._monitor.watch_use()
@@ -378,7 +378,7 @@ class ScenarioRun:
             else:
                 result = save_result(result, self.settings, self._cluster.summary())
         except ResultsError as error:
-            self._report(str(error))
+            self.report_unwritten(str(error))
         result = self._with_troubles(result)
         self.keep(result if own is None else self._with_troubles(replace(own, run_id=result.run_id)))
         invalid = self.outcome.invalid if self.outcome is not None else ""
@@ -403,7 +403,7 @@ class ScenarioRun:
             # a drill's run is complete when its rounds are written
             self.folder.update(**measured(own), complete=self.name != DRILL_NAME or self.folder.manifest.complete)
         except ResultsError as error:
-            self._report(str(error))
+            self.report_unwritten(str(error))
 
 
 def _note(outcome: RunOutcome, aborted: str) -> str:

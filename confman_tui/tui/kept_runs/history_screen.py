@@ -14,6 +14,7 @@ from textual.notifications import SeverityLevel
 from textual.widgets import DataTable, Input, Static
 
 from confman_tui.core.errors import UsageError
+from confman_tui.results.offline.saved_run import check_saved
 from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.kept_runs import keys, reading
@@ -24,6 +25,7 @@ from confman_tui.tui.kept_runs.opened import Doing, dialog_for
 from confman_tui.tui.kept_runs.run_table import RunTable
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.screens.dialog import Dialog
+from confman_tui.tui.screens.findings import CheckDialog
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import ScreenUnderDialogs
@@ -203,6 +205,19 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             run = await on_thread(lambda: reading.opened(stored), "saved run")
             doing = Doing(self._report, self._host.replay)
             self.app.push_screen(dialog_for(run, self._renderer, doing))
+
+        self._do(work(), "open")
+
+    def action_check(self) -> None:
+        """Check the run under the cursor again."""
+        row = self.table.at_cursor
+        stored = self._stored(row) if row is not None else None
+        if stored is None or not self._may_read():
+            return
+
+        async def work() -> None:
+            checked = await on_thread(lambda: check_saved(self._store, stored), "check run")
+            self.app.push_screen(CheckDialog(checked, self._renderer))
 
         self._do(work(), "open")
 

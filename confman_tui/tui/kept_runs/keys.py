@@ -18,6 +18,7 @@ RUNS = KeyTable(
         Action("label", "l", "label", "Give the run a label", _SECTION, 3),
         Action("delete", "d", "delete", "Remove the marked runs, or the one under the cursor", _SECTION, 4),
         Action("report", "o", "report", "Write a report of the marked runs, or the one under the cursor", _SECTION, 3),
+        Action("check", "v", "check", "Check the run again from its saved history", _SECTION, 4),
         Action("filter", "slash", "filter", "Filter the runs by text", _SECTION, 3),
         Action("sort", "s", "sort", "Sort by the next column; a click on a title sorts too", _SECTION, 5),
         Action("reverse", "r", "reverse", "Reverse the sort order", _SECTION, 6),

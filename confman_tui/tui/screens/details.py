@@ -22,7 +22,6 @@ from confman_tui.results.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.election_words import happened_table
-from confman_tui.results.tables.findings import findings_table
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.operations import live_operations_table, operations_table
 from confman_tui.results.tables.sentences import bound_line, comparison_line
@@ -31,6 +30,7 @@ from confman_tui.tui.election_card import card
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.rows import Row
 from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.findings import finding_blocks
 from confman_tui.tui.screens.sheet import Block, Sheet, said
 from confman_tui.tui.verdict import sentence
 
@@ -62,7 +62,7 @@ class DetailsDialog(Sheet):
         result, bound = self._row.result, self._row.limit
         limit = bound_line(self._row.scenario.name, bound) if bound is not None else ""
         findings = findings_of(result) if result else ()
-        self.write("verdict", said(*([sentence(result)] if result else []), (limit, "warn")), findings_table(findings))
+        self.write("verdict", said(*([sentence(result)] if result else []), (limit, "warn")), *finding_blocks(findings))
         left, right = self.columns()
         self.write("figures", *left)
         self.write("rest", *right)

@@ -13,12 +13,12 @@ from textual.widgets import Static
 from confman_tui.results.findings import findings_of
 from confman_tui.results.graphs.of_rounds import round_graphs
 from confman_tui.results.tables.drill_table import returns_table, rounds_table
-from confman_tui.results.tables.findings import findings_table
 from confman_tui.results.tables.run_tables import verification_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.findings import finding_blocks
 from confman_tui.tui.screens.sheet import Sheet, said
 from confman_tui.tui.state import UiState
 from confman_tui.tui.verdict import sentence
@@ -54,7 +54,7 @@ class RoundsDialog(Sheet):
             self.write("verdict", said(sentence(ended), *((one.text, "warn") for one in ended.reasons)))
             self.write(
                 "rest",
-                findings_table(findings_of(ended)),
+                *finding_blocks(findings_of(ended)),
                 verification_table(ended.verification, name),
                 said((ended.verdict, "plain")),
             )

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from confman_tui.checks.reads.judgement import Promise, judge
 from confman_tui.cluster.elections import Fault, FaultKind
-from confman_tui.history.linearizability import Interval, linearizable
+from confman_tui.history.linearizability import Interval, Search
 from confman_tui.history.operation import Operation
 from confman_tui.history.register import GARBAGE, NOT_READY, apply, history_of
 from confman_tui.history.write_outcome import WriteOutcome
@@ -185,7 +185,7 @@ def test_reads_of_writes_with_unknown_outcome_change_no_verdict(
         for write in writes
         if write.outcome is not REFUSED
     ]
-    assert linearizable(history_of(writes, reads), 0, apply) is fits_in_some_order(by_definition, 0, apply)
+    assert Search(history_of([*writes, *reads]), 0, apply).run() is fits_in_some_order(by_definition, 0, apply)
 
 
 def test_many_writes_of_unknown_outcome_are_no_more_work():

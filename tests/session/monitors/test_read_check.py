@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.checks.reads.finding import reads_finding
-from confman_tui.checks.reads.judgement import Promise, ReadsVerdict, check_reads
+from confman_tui.checks.reads.finding import check_reads, reads_finding
+from confman_tui.checks.reads.judgement import Promise, ReadsVerdict
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import Fault, FaultKind
@@ -59,7 +59,7 @@ def check_of(flags, faults=()):
 
 
 async def verdict_of(check, registers):
-    return check_reads(RunHistory(registers.book.take_log(), check._faults())) if await check.stop() else None
+    return check_reads(RunHistory(registers.book.take_log(), check._faults()))[0] if await check.stop() else None
 
 
 def write(value, start):

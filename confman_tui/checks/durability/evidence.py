@@ -1,0 +1,84 @@
+"""When the violated writes were acknowledged, by which node, and around which fault."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from urllib.parse import urlsplit
+
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.history.finding import Bar, Evidence
+from confman_tui.history.operation import Operation
+from confman_tui.history.write_verdict import Breach
+from confman_tui.settings.fault_kinds import HURTING
+
+_APART_S = 2.0
+"""Violations further apart than this belong to different periods."""
+_MOST_PERIODS = 9
+
+
+@dataclass(slots=True, order=True)
+class _Period:
+    first: float
+    last: float
+    breach: Breach
+    node: str
+    count: int = 0
+
+
+class Violations:
+    """Counts violated writes by second and node, so that millions of them take no room."""
+
+    def __init__(self) -> None:
+        self._seconds: dict[tuple[Breach, str, int], _Period] = {}
+
+    def add(self, breach: Breach, write: Operation) -> None:
+        """Count a write."""
+        at = write.end
+        second = self._seconds.setdefault((breach, write.node, int(at)), _Period(at, at, breach, write.node))
+        second.first, second.last, second.count = min(second.first, at), max(second.last, at), second.count + 1
+
+    def evidence(self, history: RunHistory) -> Evidence:
+        """A sentence and a bar for each of the first periods, and a bar for the fault nearest to each."""
+        periods, notes, bars = self._periods(), list[str](), list[Bar]()
+        for one in periods[:_MOST_PERIODS]:
+            what = f"{one.count:,} {one.breach}"
+            how = "refused" if one.breach is Breach.PHANTOM else "acknowledged"
+            when = f"{one.first - history.started:.2f} to {one.last - history.started:.2f} s into the run"
+            cause = _nearest_cause(one, history)
+            notes.append(f"{what}: {how} by {_name(one.node)} {when}; {_relation(one, cause)}.")
+            bars += [Bar(one.node, one.first, one.last, what, violation=True), *filter(None, [cause])]
+        if more := periods[_MOST_PERIODS:]:
+            notes.append(f"{sum(one.count for one in more):,} more in {len(more):,} later periods.")
+        ordered = tuple(sorted(dict.fromkeys(bars), key=lambda bar: bar.start))
+        return Evidence(tuple(notes), ordered, history.started) if periods else Evidence()
+
+    def _periods(self) -> list[_Period]:
+        periods: list[_Period] = []
+        for (breach, node, _), second in sorted(self._seconds.items()):
+            last = periods[-1] if periods else None
+            if last is None or (last.breach, last.node) != (breach, node) or second.first - last.last > _APART_S:
+                periods.append(last := _Period(second.first, second.last, breach, node))
+            last.last, last.count = second.last, last.count + second.count
+        return sorted(periods)
+
+
+def _nearest_cause(period: _Period, history: RunHistory) -> Bar | None:
+    """The injected fault closest to the period's end or, in a run without any, the closest loss of a leader."""
+    causes = []
+    for place, fault in enumerate(history.faults):
+        undone = (one.at for one in history.faults[place:] if one.node == fault.node and one.kind not in HURTING)
+        if fault.kind in HURTING and (end := next(undone, max(fault.at, history.ended))) >= history.started:
+            causes.append(Bar(fault.node, fault.at, end, str(fault.kind)))
+    causes = causes or [Bar(node, at, at, "leadership loss") for at, node in history.leaders_lost]
+    return min(causes, key=lambda bar: max(bar.start - period.last, period.last - bar.end, 0.0), default=None)
+
+
+def _relation(period: _Period, cause: Bar | None) -> str:
+    if cause is None:
+        return "no fault was injected and no election seen"
+    gap_s = cause.start - period.last
+    return f"the last {abs(gap_s):.2f} s {'before' if gap_s >= 0 else 'after'} the {cause.label} of {_name(cause.lane)}"
+
+
+def _name(node: str) -> str:
+    return urlsplit(node).netloc or node or "an unknown node"

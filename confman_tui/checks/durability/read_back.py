@@ -1,0 +1,53 @@
+"""What the nodes returned for each key, as operations of the log, and the durability check repeated from them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
+from itertools import groupby
+
+from confman_tui.checks.durability.evidence import Violations
+from confman_tui.checks.durability.rules import Demand, VerificationCounts, demand
+from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.history.write_verdict import Verification
+
+BEHIND, HEALED = 1, 2
+"""Flags in `Operation.revision`: the nodes had not caught up; an earlier read of the key was wrong."""
+
+
+def read_back_operations(
+    namespace: str, key: str, values: Mapping[str, int], behind: Collection[str], healed: bool, at: float
+) -> Iterator[Operation]:
+    """The value of a key on each node. Nodes that agree share one operation, with their URLs joined by blanks."""
+    nodes: dict[tuple[int, int], list[str]] = {}
+    for node, value in values.items():
+        nodes.setdefault((value, BEHIND * (node in behind) | HEALED * healed), []).append(node)
+    ok = WriteOutcome.ACKNOWLEDGED
+    for (value, flags), alike in nodes.items():
+        yield Operation(Kind.VERIFY, namespace, key, value, at, at, " ".join(alike), ok, revision=flags)
+
+
+def read_back_keys(log: OperationLog) -> Iterator[tuple[Demand, list[Operation]]]:
+    """For each key that was read back: what its writes require, and the reads."""
+    for namespace in log.namespaces:
+        writes: dict[str, list[Operation]] = {}
+        for write in log.writes(namespace):
+            writes.setdefault(write.key, []).append(write)
+        for key, reads in groupby(log.of(Kind.VERIFY, namespace=namespace), lambda read: read.key):
+            if key in writes:
+                yield demand(writes[key]), list(reads)
+
+
+def verify_again(log: OperationLog, recorded: Verification, violations: Violations) -> Verification:
+    """Count everything again from a complete log. ``recorded`` gives only what the log can't know: which nodes and
+    keys could not be read, and phantoms that appeared after the run was saved."""
+    counts = VerificationCounts([""] * recorded.nodes, violations=violations)
+    for wanted, reads in read_back_keys(log):
+        shown = {node: wanted.see(read.value) for read in reads for node in read.node.split()}
+        behind = [node for read in reads if read.revision & BEHIND for node in read.node.split()]
+        counts.count(reads[0].namespace, reads[0].key, wanted, shown, behind, healed=bool(reads[0].revision & HEALED))
+    counts.phantom += recorded.late
+    unread = recorded.unread + max(0, recorded.checked - counts.checked)
+    return replace(counts.filled_in(recorded, log.outcomes()), unread=unread, broken=recorded.broken)

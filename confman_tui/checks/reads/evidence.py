@@ -1,0 +1,46 @@
+"""The few operations around one that no order explains."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from confman_tui.history.finding import Bar, Evidence
+from confman_tui.history.jepsen import FUNCTIONS
+from confman_tui.history.operation import NO_VALUE, Kind, Operation
+from confman_tui.history.register import GARBAGE
+from confman_tui.history.write_outcome import WriteOutcome
+
+_MOST_CONCURRENT = 8
+
+
+def _value_text(value: int) -> str:
+    return {NO_VALUE: "null", GARBAGE: "garbage"}.get(value, str(value))
+
+
+def unexplained(
+    culprit: Operation, operations: Sequence[Operation], value_text: Callable[[int], str] = _value_text
+) -> Evidence:
+    """Show the culprit with the last write of the value that it saw, what came just before, and concurrent writes."""
+
+    def label(one: Operation) -> str:
+        expected = f"{value_text(one.revision)}→" if one.kind is Kind.CAS else ""
+        outcome = "" if one.ok else " (indeterminate)" if one.outcome is WriteOutcome.UNKNOWN else " (failed)"
+        return f"{FUNCTIONS[one.kind]} {expected}{value_text(one.value)}{outcome}"
+
+    seen = culprit.revision if culprit.kind is Kind.CAS else culprit.value
+    others = [one for one in operations if one.key == culprit.key and one.start <= culprit.end and one != culprit]
+    others.sort(key=lambda one: one.end)
+    writes = [one for one in others if one.kind is not Kind.REGISTER_READ]
+    effective = [one for one in writes if one.ok or one.outcome is WriteOutcome.UNKNOWN]
+    source = [one for one in effective if one.value == seen] or [one for one in writes if one.value == seen]
+    shown = {
+        culprit,
+        *source[-1:],
+        *[one for one in writes if one.ok and one.end < culprit.start][-2:],
+        *[one for one in others if one.ok and one.end < culprit.start][-2:],
+        *[one for one in effective if one.end >= culprit.start][:_MOST_CONCURRENT],
+    }
+    bars = (Bar(one.node, one.start, one.end, label(one), one == culprit) for one in shown)
+    register = f"register {culprit.key}" if culprit.key else "the register"
+    note = f"No order of the operations explains {label(culprit)}: {register} can't have held {value_text(seen)} then."
+    return Evidence((note,), tuple(sorted(bars, key=lambda bar: (bar.start, bar.lane))))

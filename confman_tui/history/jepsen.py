@@ -1,0 +1,141 @@
+"""Register histories in Jepsen's form, as JSON Lines: an ``invoke``, then ``ok``, ``fail`` or ``info``."""
+
+from __future__ import annotations
+
+import codecs
+from collections.abc import Iterable, Iterator, Sequence
+from heapq import heappop, heappush
+from itertools import count
+from math import inf
+from typing import Any, Literal
+
+import msgspec
+
+from confman_tui.history.operation import NO_VALUE, Kind, Operation
+from confman_tui.history.write_outcome import WriteOutcome
+
+MOST_LINES = 3_000_000
+MOST_BYTES = 512 * 1024**2
+MOST_LINE_BYTES = 64 * 1024
+
+_KINDS = {"read": Kind.REGISTER_READ, "write": Kind.REGISTER_WRITE, "cas": Kind.CAS}
+_OUTCOMES = {"ok": WriteOutcome.ACKNOWLEDGED, "fail": WriteOutcome.REFUSED, "info": WriteOutcome.UNKNOWN}
+FUNCTIONS = {kind: name for name, kind in _KINDS.items()}
+_TYPES = {outcome: name for name, outcome in _OUTCOMES.items()}
+
+
+class MalformedHistoryError(ValueError):
+    """The text names the line and what is wrong with it."""
+
+
+class _Event(msgspec.Struct, gc=False):
+    process: int | str
+    type: Literal["invoke", "ok", "fail", "info"]
+    f: Literal["read", "write", "cas"]
+    value: Any = msgspec.UNSET
+    key: int | str | None = None
+    time: int | float | None = None
+
+
+class ParsedHistory:
+    """A file's operations. Their times are line numbers, their nodes the processes, their values places in `values`."""
+
+    def __init__(self, lines: Iterable[bytes]) -> None:
+        """Raises MalformedHistoryError."""
+        self.registers: dict[str, list[Operation]] = {}
+        """By the key as JSON; empty for lines without one."""
+        self.values = {"null": NO_VALUE}
+        """Each value as JSON, so that ``1``, ``true`` and ``"1"`` stay apart."""
+        self._pending: dict[int | str, tuple[_Event, Operation]] = {}
+        self._time = -inf
+        decode, number, size = msgspec.json.Decoder(_Event).decode, 0, 0
+        try:
+            for number, line in enumerate(lines, 1):
+                size += len(line)
+                if number > MOST_LINES or size > MOST_BYTES or len(line) > MOST_LINE_BYTES:
+                    limits = f"{MOST_LINES:,} lines, {MOST_LINE_BYTES >> 10} KiB a line and {MOST_BYTES >> 20} MiB"
+                    raise ValueError(f"over the limits of {limits}")
+                if text := line.removeprefix(codecs.BOM_UTF8).strip():
+                    self._take(decode(text), number)
+        except (msgspec.DecodeError, UnicodeError, RecursionError) as error:
+            allowed = "a JSON object with process, type (invoke, ok, fail, info), f (read, write, cas) and value"
+            raise MalformedHistoryError(f"line {number}: {str(error)[:100]}; a line is {allowed}") from None
+        except ValueError as error:
+            raise MalformedHistoryError(f"line {number}: {error}") from None
+        for _, operation in self._pending.values():
+            self._add(operation, end=number + 1)
+
+    def _take(self, event: _Event, line: int) -> None:
+        if event.time is not None:
+            if event.time < self._time:
+                raise ValueError("its time is before that of an earlier line; lines must be in time order")
+            self._time = event.time
+        pending = self._pending.pop(event.process, None)
+        if event.type == "invoke":
+            if pending is not None:
+                raise ValueError(f"the process has not completed its operation of line {pending[1].start}")
+            self._pending[event.process] = event, self._invoked(event, line)
+            return
+        if pending is None:
+            raise ValueError(f"{event.type} without an invoke of the same process")
+        invoke, operation = pending
+        ok, is_read = event.type == "ok", event.f == "read"
+        other_value = ok and not is_read and event.value not in (invoke.value, None, msgspec.UNSET)
+        if event.f != invoke.f or event.key not in (invoke.key, None) or other_value:
+            raise ValueError(f"f, key or value differ from the invoke in line {operation.start}")
+        value = self._number(event.value) if ok and is_read else operation.value
+        self._add(operation, end=line, outcome=_OUTCOMES[event.type], value=value)
+
+    def _invoked(self, event: _Event, line: int) -> Operation:
+        expected = value = NO_VALUE
+        if event.f == "cas":
+            if not isinstance(event.value, list) or len(event.value) != 2:
+                raise ValueError("the value of a cas must be [expected, new]")
+            expected, value = map(self._number, event.value)
+        elif event.f == "write":
+            value = self._number(event.value)
+        key, process = "" if event.key is None else _json(event.key), f"process {event.process}"
+        return Operation(_KINDS[event.f], "", key, value, line, line, process, WriteOutcome.UNKNOWN, revision=expected)
+
+    def _number(self, value: Any) -> int:
+        if value is msgspec.UNSET:
+            raise ValueError("the value is missing; an empty register is null")
+        whole = isinstance(value, float) and value.is_integer()
+        return self.values.setdefault(_json(int(value) if whole else value), len(self.values))
+
+    def _add(self, operation: Operation, **changes: Any) -> None:
+        self.registers.setdefault(operation.key, []).append(msgspec.structs.replace(operation, **changes))
+
+
+def _json(value: Any) -> str:
+    return msgspec.json.encode(value, order="sorted").decode()
+
+
+def lines_of(operations: Sequence[Operation]) -> Iterator[str]:
+    """Operations of the kinds in `FUNCTIONS` as lines, with ``time`` in nanoseconds from the first invoke.
+
+    A process has one operation at a time, and none after an ``info``, as Jepsen's checkers require.
+    """
+    total = len(operations)
+    times = [*(one.start for one in operations), *(max(one.start, one.end) for one in operations)]
+    origin, fresh, idle, busy = min(times, default=0.0), count(), list[int](), dict[int, int]()
+    for index, place in enumerate(sorted(range(2 * total), key=times.__getitem__)):
+        one = operations[place % total]
+        if place < total:
+            kind, process = "invoke", heappop(idle) if idle else next(fresh)
+            busy[place] = process
+        else:
+            kind, process = _TYPES.get(one.outcome, "fail"), busy.pop(place - total)
+            if kind != "info":
+                heappush(idle, process)
+        value: object = None if one.kind is Kind.REGISTER_READ and kind != "ok" else one.value or None
+        line = {
+            "index": index,
+            "process": process,
+            "type": kind,
+            "f": FUNCTIONS[one.kind],
+            "value": [one.revision or None, value] if one.kind is Kind.CAS else value,
+            "key": f"{one.namespace}/{one.key}",
+            "time": round((times[place] - origin) * 1e9),
+        }
+        yield msgspec.json.encode(line).decode()

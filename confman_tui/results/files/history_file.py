@@ -1,0 +1,131 @@
+"""``history.bin.gz``: a run's operations and read-back results.
+
+Inside the gzip stream, whose checksum and length reveal damage, a line of JSON (`_Header`) is followed by the packed
+records of each part (`confman_tui.history.log.RECORD`).
+"""
+
+from __future__ import annotations
+
+import gzip
+import zlib
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Annotated
+
+import msgspec
+
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.history.finding import Finding, Status
+from confman_tui.history.log import MOST_SAVED, RECORD, OperationLog
+from confman_tui.history.operation import Kind
+from confman_tui.results.files.output_folder import ResultsError, replacing
+
+HISTORY = "history.bin.gz"
+CHECK = "history"
+"""The name of findings about the history itself."""
+_FORMAT = 1
+_MOST_HEADER_BYTES = 64 * 1024**2
+_LATEST_TIME = 1e11
+
+
+class _Version(msgspec.Struct):
+    format: int
+
+
+class _Part(msgspec.Struct):
+    read_back: bool
+    namespace: str
+    operations: int
+    saved: Annotated[int, msgspec.Meta(ge=0)]
+    """The first ones."""
+
+
+class _Header(_Version):
+    system: str
+    started: float
+    ended: float
+    faults: list[tuple[FaultKind, str, float]]
+    leaders_lost: list[tuple[float, str]]
+    nodes: list[str]
+    prefixes: list[str]
+    keys: list[str]
+    parts: list[_Part]
+
+
+@dataclass(frozen=True, slots=True)
+class SavedHistory:
+    """A history as it was read."""
+
+    history: RunHistory
+    truncated: frozenset[str]
+    """The namespaces whose later operations are missing."""
+
+
+def truncation(status: Status) -> Finding:
+    """Says that a history was truncated."""
+    summary = f"truncated at {MOST_SAVED:,} operations, so the run can't be checked again in full"
+    return Finding(CHECK, status, summary, metrics={"saved": MOST_SAVED})
+
+
+def save_history(folder: Path, history: RunHistory) -> bool:
+    """Write the file; returns whether all operations fitted. Raises ResultsError."""
+    log, parts = history.log, list(_parts(history.log))
+    faults = [(one.kind, one.node, one.at) for one in history.faults]
+    run = (history.system, history.started, history.ended, faults, list(history.leaders_lost))
+    header = _Header(_FORMAT, *run, list(log.nodes), list(log.prefixes), list(log.keys), parts)
+    with replacing(folder / HISTORY) as stream, gzip.GzipFile("", "wb", 1, stream.buffer) as file:
+        file.write(msgspec.json.encode(header) + b"\n")
+        for part in parts:
+            left = part.saved * RECORD.size
+            for chunk in log.parts[part.read_back, part.namespace]:
+                if left:
+                    left -= file.write(bytes(chunk)[:left])
+    return all(part.saved == part.operations for part in parts)
+
+
+def _parts(log: OperationLog) -> Iterator[_Part]:
+    """Small parts, such as the registers, stay whole; large ones share the remaining room."""
+    sizes = sorted((sum(map(len, chunks)) // RECORD.size, part) for part, chunks in log.parts.items())
+    room = MOST_SAVED
+    for place, (size, (read_back, namespace)) in enumerate(sizes):
+        saved = min(size, room // (len(sizes) - place))
+        room -= saved
+        yield _Part(read_back, namespace, size, saved)
+
+
+def read_history(folder: Path) -> SavedHistory:
+    """Read the history of a saved run; raises ResultsError if it has none, or a damaged one."""
+    path = folder / HISTORY
+    if not path.is_file():
+        raise ResultsError("the run has no history: only finished scenarios and drills have one, since version 0.3.0")
+    try:
+        with gzip.open(path) as file:
+            line = file.readline(_MOST_HEADER_BYTES)
+            if msgspec.json.decode(line, type=_Version).format != _FORMAT:
+                raise ResultsError(f"{path} was written by a newer version of confman-tui")
+            header = msgspec.json.decode(line, type=_Header)
+            log = _read_log(header, file)
+    except (OSError, EOFError, zlib.error, ValueError, LookupError, RecursionError) as error:
+        raise ResultsError(f"{path} is damaged or unreadable: {error}") from error
+    faults = [Fault(*fields) for fields in header.faults]
+    history = RunHistory(log, faults, header.started, header.ended, header.system, header.leaders_lost)
+    return SavedHistory(history, frozenset(part.namespace for part in header.parts if part.saved != part.operations))
+
+
+def _read_log(header: _Header, file: gzip.GzipFile) -> OperationLog:
+    total = sum(part.saved for part in header.parts)
+    if total > MOST_SAVED:
+        raise ValueError("too many operations")
+    log = OperationLog()
+    for table, names in ((log.nodes, header.nodes), (log.prefixes, header.prefixes), (log.keys, header.keys)):
+        table.update((name, number) for number, name in enumerate(names))
+    for part in header.parts:
+        log.parts[part.read_back, part.namespace] = [file.read(part.saved * RECORD.size)]
+    # reading to the end verifies the checksum
+    if file.read(1) or len(log) != total:
+        raise ValueError("its length is not that in its header")
+    if sum(abs(one.start) + abs(one.end) < _LATEST_TIME for one in log.of(*Kind)) != total:
+        raise ValueError("operations of an unknown kind or time")
+    return log

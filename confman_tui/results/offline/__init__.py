@@ -1,0 +1,1 @@
+"""Checks and exports of saved histories, without a cluster."""

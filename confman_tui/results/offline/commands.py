@@ -1,0 +1,116 @@
+"""``confman-tui check RUN|FILE`` and ``confman-tui export RUN --format history``."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+from collections.abc import Iterator
+from functools import partial
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from confman_tui import __version__
+from confman_tui.checks.durability.read_back import BEHIND, read_back_keys
+from confman_tui.checks.durability.rules import KeyState
+from confman_tui.checks.linearizability import check_linearizable
+from confman_tui.core.errors import EXIT_OK, UsageError
+from confman_tui.history.finding import Finding
+from confman_tui.history.jepsen import MOST_LINE_BYTES, MalformedHistoryError, ParsedHistory, lines_of
+from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import READ_BACK, Kind, Operation
+from confman_tui.results.files.formats import to_json
+from confman_tui.results.files.history_file import read_history
+from confman_tui.results.files.output_folder import os_error_text, replacing
+from confman_tui.results.formatting import one_line, wrapped
+from confman_tui.results.offline.saved_run import check_saved
+from confman_tui.results.store.manifest import read_manifest
+from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.results.tables.evidence import axis_lines
+from confman_tui.results.tables.findings import GLYPHS, finding_line
+from confman_tui.results.verdict import in_order
+from confman_tui.settings import Settings
+
+_STANDARD = "-"
+_EXACT = (1 << 53) - 1
+"""Digests are cut to integers that every JSON parser reads exactly."""
+
+
+def run_check(settings: Settings) -> tuple[str, int]:
+    """Returns the text for stdout and the exit code; raises UsageError."""
+    if len(settings.words) != 1:
+        raise UsageError("check takes one saved run (its id, or latest) or one history file")
+    word = settings.words[0]
+    checked = _check(word, RunStore(settings.output_dir))
+    verdict = in_order(filter(None, (one.reason for findings in checked.values() for one in findings)))
+    if settings.json:
+        rows = [{"source": name, **to_json(one)} for name, findings in checked.items() for one in findings]
+        document = {"version": __version__, "state": verdict.state, "exit_code": verdict.exit_code, "findings": rows}
+        return json.dumps(document, indent=2), verdict.exit_code
+    lines = []
+    for name, findings in checked.items():
+        lines.append(one_line(name, 300))
+        for one in findings:
+            lines.append(wrapped(f"{GLYPHS[one.status]} {finding_line(one)}"))
+            lines += [f"  {wrapped(one_line(note, 600), 98)}" for note in one.evidence.notes]
+            lines += [f"  {line}" for line, _ in axis_lines(one.evidence, 98)]
+    return "\n".join(lines), verdict.exit_code
+
+
+def _check(word: str, store: RunStore) -> dict[str, list[Finding]]:
+    # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
+    exists, is_folder = os.path.exists, os.path.isdir
+    if exists(Path(word, "run.json")):
+        return check_saved(None, StoredRun(read_manifest(Path(word)), Path(word)))
+    if word == _STANDARD or "/" in word or word.endswith((".jsonl", ".json")) or (exists(word) and not is_folder(word)):
+        return {word: [check_linearizable(_parse(word))]}
+    return check_saved(store, store.find(word))
+
+
+def _parse(word: str) -> ParsedHistory:
+    name = one_line(word, 300)
+    try:
+        with os.fdopen(os.dup(0), "rb") if word == _STANDARD else Path(word).open("rb") as file:
+            parsed = ParsedHistory(iter(partial(file.readline, MOST_LINE_BYTES + 1), b""))
+    except OSError as error:
+        raise UsageError(f"{name} can't be read: {os_error_text(error)}") from None
+    except MalformedHistoryError as error:
+        raise UsageError(f"{name}, {one_line(str(error), 400)}") from None
+    if not parsed.registers:
+        raise UsageError(f"{name}, line 1: no operations; a history has one JSON object a line")
+    return parsed
+
+
+def export_history(settings: Settings) -> tuple[str, int]:
+    """Returns the text for stdout and the exit code; raises UsageError."""
+    if len(settings.words) != 1:
+        raise UsageError("export takes one saved run: its id, or latest")
+    run = RunStore(settings.output_dir).find(settings.words[0])
+    saved = read_history(run.folder)
+    # a register with some of its writes missing would not be linearizable
+    operations = [one for one in _as_registers(saved.history.log) if one.namespace not in saved.truncated]
+    if not operations:
+        why = "its history was truncated" if saved.truncated else "it wrote no keys, and --check-reads was off"
+        raise UsageError(f"{run.id} has no register operations to export: {why}")
+    if saved.truncated:
+        left_out = one_line(", ".join(sorted(saved.truncated)), 300)
+        sys.stderr.write(f"confman-tui: the history was truncated, so the export lacks {left_out}\n")
+    if settings.output is None or settings.output == Path(_STANDARD):
+        return "\n".join(lines_of(operations)), EXIT_OK
+    with replacing(settings.output) as stream:
+        stream.writelines(f"{line}\n" for line in lines_of(operations))
+    return f"history: {settings.output}", EXIT_OK
+
+
+def _as_registers(log: OperationLog) -> Iterator[Operation]:
+    """The registers, and each written key as one more: its writes, then its read-back as a read."""
+    yield from log.of(Kind.REGISTER_READ, Kind.REGISTER_WRITE)
+    for write in log.of(*READ_BACK):
+        yield replace(write, kind=Kind.REGISTER_WRITE, value=write.value & _EXACT)
+    for wanted, reads in read_back_keys(log):
+        for read in reads:
+            if not read.revision & BEHIND:
+                # a key that still has its seeded value is in its initial state
+                value = 0 if wanted.see(read.value) is KeyState.NOTHING else read.value & _EXACT
+                yield replace(read, kind=Kind.REGISTER_READ, value=value)

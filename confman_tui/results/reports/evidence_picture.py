@@ -1,0 +1,35 @@
+"""The evidence of a finding on a time axis, as SVG."""
+
+from __future__ import annotations
+
+from markupsafe import Markup
+
+from confman_tui.history.finding import Finding
+from confman_tui.results.formatting import one_line
+from confman_tui.results.graphs.model import Axis
+from confman_tui.results.reports.drawing import Picture, lanes
+from confman_tui.results.reports.story import Lane, Span
+from confman_tui.results.tables.evidence import lane_name
+
+_TICKS = 5
+_LEAST_SHARE = 0.004
+"""Of the axis, for a bar that would be too short to see."""
+
+
+def evidence_picture(finding: Finding) -> Picture | None:
+    """None if the finding has no evidence."""
+    evidence, title = finding.evidence, f"Evidence: {one_line(finding.check)}"
+    about = " ".join(one_line(note, 600) for note in evidence.notes)
+    if not evidence.bars:
+        return Picture(title, about, (), Markup()) if about else None
+    (first, last), zero = evidence.span, evidence.zero
+    length = max(last - first, 0.001)
+    rows = []
+    for bar in evidence.bars:
+        label, end = one_line(bar.label, 28), max(bar.end, bar.start + length * _LEAST_SHARE)
+        span = Span(bar.start - zero, end - zero, "fault" if bar.violation else "ok", "", label)
+        rows.append(Lane(f"{lane_name(bar)}: {label}", (span,)))
+    ticks = [first + length * step / _TICKS for step in range(_TICKS + 1)]
+    named = tuple((at - zero, evidence.time_text(at)) for at in ticks)
+    axis = Axis(first - zero, first - zero + length * 1.02, named=named)
+    return lanes(title, about, rows, axis, {"fault": "violation", "ok": "context"}, left=300)

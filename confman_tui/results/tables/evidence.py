@@ -1,0 +1,45 @@
+"""The evidence of a finding: as a time axis in text, and as a table."""
+
+from __future__ import annotations
+
+from confman_tui.history.finding import Bar, Evidence, Finding
+from confman_tui.results.account import Name
+from confman_tui.results.formatting import one_line, short_node
+from confman_tui.results.tables.model import Table
+
+_LEAST_AXIS = 12
+
+
+def lane_name(bar: Bar, name: Name = short_node) -> str:
+    """Who did it, with a node's URL shortened."""
+    return one_line(name(bar.lane) if bar.lane.startswith(("http://", "https://")) else bar.lane, 24)
+
+
+def axis_lines(evidence: Evidence, width: int, name: Name = short_node) -> list[tuple[str, bool]]:
+    """A line for each bar, with whether it is a violation, and the axis below them."""
+    bars = evidence.bars
+    if not bars:
+        return []
+    lane = max(len(lane_name(bar, name)) for bar in bars)
+    heads = [
+        f"{'✗' if bar.violation else ' '} {lane_name(bar, name):<{lane}}  {one_line(bar.label, 40)}" for bar in bars
+    ]
+    left = min(max(map(len, heads)), width * 3 // 5)
+    cells, (first, last) = max(_LEAST_AXIS, width - left - 2), evidence.span
+    lines = []
+    for head, bar in zip(heads, bars, strict=True):
+        start, end = (round((at - first) / ((last - first) or 1) * (cells - 1)) for at in (bar.start, bar.end))
+        drawn = "·" * start + "━" * max(1, end - start + 1)
+        lines.append((f"{head[:left]:<{left}}  {drawn:·<{cells}}", bar.violation))
+    low, high = evidence.time_text(first), evidence.time_text(last)
+    return [*lines, (f"{'':<{left}}  {low} {high.rjust(cells - len(low) - 1)}", False)]
+
+
+def evidence_table(finding: Finding) -> Table:
+    """A row for each bar, and the notes."""
+    evidence = finding.evidence
+    rows = [
+        (lane_name(bar), bar.label + " ✖" * bar.violation, *map(evidence.time_text, (bar.start, bar.end)))
+        for bar in evidence.bars
+    ]
+    return Table(f"Evidence: {finding.check}", ("who", "what", "from", "to"), rows, evidence.notes, texts=2)

@@ -1,0 +1,48 @@
+"""Findings with their evidence, in any sheet, and the dialog of a saved run that was checked again."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+
+from textual.app import ComposeResult
+from textual.content import Content
+from textual.widgets import Static
+
+from confman_tui.history.finding import Finding
+from confman_tui.results.tables.evidence import axis_lines
+from confman_tui.results.tables.findings import findings_table
+from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.colours import Look
+from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.sheet import Block, Sheet, lines_of, said
+
+
+def finding_blocks(findings: Sequence[Finding], title: str = "Checks") -> list[Block]:
+    """The table of findings, then the evidence of each."""
+    return [replace(findings_table(findings), title=title), *(partial(_evidence, one) for one in findings)]
+
+
+def _evidence(finding: Finding, width: int, look: Look) -> list[Content]:
+    notes = said(*((note, "plain") for note in finding.evidence.notes), title=f"Evidence: {finding.check}")
+    axis = axis_lines(finding.evidence, width)
+    return [
+        *lines_of(notes, width, look),
+        *(Content.assemble((text, look.alarm if bad else look.text)) for text, bad in axis),
+    ]
+
+
+class CheckDialog(Sheet):
+    """The findings of ``check RUN``, by run id."""
+
+    def __init__(self, checked: Mapping[str, Sequence[Finding]], renderer: ChartRenderer) -> None:
+        super().__init__(renderer)
+        self._checked = checked
+
+    def compose(self) -> ComposeResult:
+        with Box("checked again from the saved history", self.reading_keys, wide=True, id="check-text"):
+            yield Static(id="findings", markup=False)
+
+    def show(self) -> None:
+        self.write("findings", *(block for run, found in self._checked.items() for block in finding_blocks(found, run)))
