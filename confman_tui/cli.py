@@ -17,6 +17,7 @@ from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.setting import (
     BENCH,
     CAPACITY,
+    CHECK,
     CLEAN,
     COMPARE,
     DEMO,
@@ -114,7 +115,7 @@ def _run(resolved: Resolved) -> int:
         from confman_tui.load.workers.foreground import run_worker
 
         return run_worker(settings)
-    if settings.command in (RUNS, COMPARE, REPORT, EXPORT):
+    if settings.command in (RUNS, COMPARE, REPORT, EXPORT, CHECK):
         return _answer(settings)
     if settings.results_only:
         from confman_tui.results.contents import results_only
@@ -157,6 +158,10 @@ def _answer(settings: Settings) -> int:
         from confman_tui.results.store.commands import run_runs as answer
     elif settings.command == REPORT:
         from confman_tui.results.reports.commands import run_report as answer
+    elif settings.command == CHECK:
+        from confman_tui.results.offline.commands import run_check as answer
+    elif settings.format == "history":
+        from confman_tui.results.offline.commands import export_history as answer
     elif settings.command == COMPARE:
         from confman_tui.results.comparison.commands import run_compare as answer
     else:

@@ -30,8 +30,8 @@ _OF_RUNS = {
 }
 """Descriptions of settings that have another meaning for the command ``runs``."""
 _OF_EXPORT = {
-    "format": "asciicast (the default): a terminal recording in asciinema's format 3",
-    "output": "file of the recording; -: stdout (default: replay.cast in the run's folder)",
+    "format": "asciicast (the default): a terminal recording in asciinema's format 3; history: JSON Lines",
+    "output": "file to write; -: stdout (default: replay.cast in the run's folder, a history to stdout)",
 }
 """Likewise for ``export``."""
 _OF_CAPACITY = {

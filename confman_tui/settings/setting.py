@@ -11,6 +11,7 @@ from confman_tui.settings import values
 
 BENCH, DEMO, CLEAN, DRILL, SWEEP, WORKER = "bench", "demo", "clean", "drill", "sweep", "worker"
 RUNS, COMPARE, REPORT, REPLAY, EXPORT = "runs", "compare", "report", "replay", "export"
+CHECK = "check"
 CAPACITY, STATUS, WATCH = "capacity", "status", "watch"
 """The commands: the benchmark itself (no word on the command line), and the subcommands."""
 SUBCOMMANDS = {
@@ -26,7 +27,8 @@ SUBCOMMANDS = {
     COMPARE: "compare saved runs, or the runs of two labels",
     REPORT: "make a report of saved runs",
     REPLAY: "replay a saved run in the TUI",
-    EXPORT: "write a saved run as a recording of the screen, for players of terminals",
+    EXPORT: "export a saved run as a terminal recording, or its history",
+    CHECK: "check a saved run again, or a history file for linearizability",
 }
 """Description of each subcommand in ``--help``."""
 WORDS = {
@@ -35,6 +37,7 @@ WORDS = {
     REPORT: "ID…",
     REPLAY: "ID",
     EXPORT: "ID",
+    CHECK: "ID | FILE",
 }
 """The words that follow a subcommand; those not listed take none."""
 
@@ -47,7 +50,7 @@ MONITORING = frozenset({STATUS, WATCH})
 """Read-only commands that need no leader."""
 POLLS = MAKES_LOAD | MONITORING
 NEEDS_CLUSTER = POLLS | {CLEAN}
-READS_RUNS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT})
+READS_RUNS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT, CHECK})
 """Commands that work on kept runs and need no cluster."""
 EVERY_COMMAND = NEEDS_CLUSTER | {DEMO, WORKER} | READS_RUNS
 

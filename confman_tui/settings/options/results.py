@@ -11,6 +11,7 @@ from confman_tui.settings import values
 from confman_tui.settings.setting import (
     BENCH_ONLY,
     BENCH_OR_DRILL,
+    CHECK,
     COMPARE,
     EXPORT,
     MAKES_LOAD,
@@ -23,7 +24,7 @@ from confman_tui.settings.setting import (
 )
 
 REPORT_FORMATS = ("html", "markdown", "junit")
-EXPORT_FORMATS = ("asciicast",)
+EXPORT_FORMATS = ("asciicast", "history")
 
 _option = partial(setting, "results")
 
@@ -107,6 +108,6 @@ class ResultOptions:
     )
     json: bool = _option(
         "--json",
-        POLLS | {RUNS, COMPARE},
+        POLLS | {RUNS, COMPARE, CHECK},
         "the summary as JSON on stdout (with --headless, --results-only, drill or sweep)",
     )
