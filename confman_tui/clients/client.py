@@ -10,6 +10,7 @@ import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager, contextmanager, suppress
+from dataclasses import replace
 from typing import Final, TypeVar
 
 import httpx
@@ -50,6 +51,7 @@ from confman_tui.systems.interface import (
     System,
 )
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
+from confman_tui.systems.vitals import Vitals
 
 _CLAIMS: Final = tuple(map(owner_namespace, TIERS))
 _OUTCOMES: Final = {
@@ -288,15 +290,17 @@ class ConfmanClient:
             raise RejectedError(f"{node} lists no voter, or more than {MAX_MEMBERS} members")
         return listed
 
-    async def space_left(self, node: str) -> int | None:
-        """Bytes that a node can still store; None: it has no such limit, or does not tell."""
-        metrics = self.system.metrics
+    async def database(self, node: str) -> Vitals:
+        """A node's database size and quota, from its status and its metrics; None for what it does not tell."""
+        metrics, found = self.system.metrics, Vitals()
         if metrics.space is not None:
+            with suppress(ClusterError):
+                found = (await self.status(node)).vitals or found
             with suppress(ClusterError, ExpositionError):
                 answer = await self._ask(node, Request("GET", metrics.path), limit=bounds.METRICS_BYTES)
                 quota, used = (gauge(answer.body, series) for series in metrics.space)
-                return max(0, quota - used) if quota else None
-        return None
+                found = replace(found, quota_bytes=quota or found.quota_bytes, db_in_use_bytes=used)
+        return found
 
     async def check_leads(self, node: str) -> None:
         """Raise NoLeaderError unless a node says that it leads and serves.

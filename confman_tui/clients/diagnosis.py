@@ -64,8 +64,10 @@ async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = Non
             )
         if version.body:
             return None
-        if context is not None and (await _send(node, None, Request("GET", "/version"))).status in (200, 404):
-            return Diagnosis(f"{node} serves plain HTTP, not TLS: use http://{address}")
+        if context is not None:
+            status, body = await _send(node, None, Request("GET", "/version"))
+            if status in (200, 404) or _HTTP2_SETTINGS.match(body):
+                return Diagnosis(f"{node} serves plain HTTP, not TLS: use http://{address}")
     except TimeoutError:
         return _of_port(node)
     except OSError:
@@ -161,8 +163,8 @@ async def _speaks_tls(node: str) -> bool:
 async def _send(node: str, context: ssl.SSLContext | None, request: Request) -> _Response:
     """One request on its own connection. Raises OSError: refused, timed out, or a certificate was not accepted."""
     body, received = request.body or b"", bytearray()
-    # HTTP/1.0, so that the response is not chunked and ends with the connection
-    head = f"{request.method} {request.path} HTTP/1.0\r\nHost: {node.partition('://')[2]}\r\n"
+    # HTTP/1.0, so that the response is not chunked
+    head = f"{request.method} {request.path} HTTP/1.0\r\nConnection: close\r\nHost: {node.partition('://')[2]}\r\n"
     try:
         async with asyncio.timeout(TIMEOUT_S):
             reader, writer = await asyncio.open_connection(host_of(node), port_of(node), ssl=context)

@@ -52,7 +52,7 @@ from confman_tui.observer.registers import ReportedRegisters
 from confman_tui.observer.reports import CALM_REPORT_WITHIN_S, REPORT_WITHIN_S, Outbox, ReportedWrites
 from confman_tui.observer.scraper import Scraper
 from confman_tui.systems import SYSTEMS
-from confman_tui.workloads.probe import WriteProbe
+from confman_tui.workloads.probe import SPARING_GAP_S, WriteProbe
 
 EXIT_CRASHED = 1
 
@@ -121,6 +121,7 @@ class Watch:
             self._serving,
             probe_s=self._pace.probes_every(alert=True, running=False),
             timeout_s=timeout_s,
+            hanging_gap_s=SPARING_GAP_S if SYSTEMS[options.access.system].facts.connection_limit else 0.0,
             booking=False,
             clock=self._clock,
             run_id=options.run_id,

@@ -361,6 +361,8 @@ class ConfigurationChanged:
     """Whether certificates of nodes are not checked."""
     system: str = ""
     """What the nodes are, with the version where they tell it: ``etcd 3.5.16``. Empty: not known."""
+    rate_steps: tuple[int, ...] = ()
+    """The rates of a series; empty: no such series."""
 
 
 @dataclass(frozen=True, slots=True)

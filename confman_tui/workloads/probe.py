@@ -17,6 +17,9 @@ from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 MAX_IN_FLIGHT = 64
+SPARING_GAP_S = 0.5
+"""For nodes with a connection limit: the least time after a write that still hangs before the next one. Each occupies a
+connection until the node finishes it, which may be long after its deadline."""
 
 _log = logging.getLogger(__name__)
 
@@ -60,6 +63,7 @@ class WriteProbe:
         probe_s: float,
         timeout_s: float = PROBE_TIMEOUT_S,
         max_in_flight: int = MAX_IN_FLIGHT,
+        hanging_gap_s: float = 0.0,
         booking: bool = True,
         clock: Clock = now,
         run_id: str | None = None,
@@ -73,6 +77,7 @@ class WriteProbe:
             probe_s: longest time without a started write, in seconds; 0 is off.
             timeout_s: deadline of one write, in seconds.
             max_in_flight: most writes in flight at one time.
+            hanging_gap_s: see `SPARING_GAP_S`.
             booking: see the attribute.
             clock: seconds since the epoch, the same clock as for other writes.
             run_id: six hex digits, unique to this probe's keys; None: random ones.
@@ -95,6 +100,9 @@ class WriteProbe:
         self._run_id = run_id if run_id is not None else secrets.token_hex(3)
         self._sent = 0
         self._in_flight: dict[asyncio.Task[None], str] = {}
+        self._hanging_gap_s = hanging_gap_s
+        self._latest: dict[str, tuple[asyncio.Task[None], float]] = {}
+        """By node: the last write, and when it was sent."""
         self._turn = -1
         self._loop: asyncio.Task[None] | None = None
 
@@ -164,7 +172,12 @@ class WriteProbe:
                     async with asyncio.timeout(min(due - at, probe_s)):
                         await self._paced.wait()
                 continue
-            nodes = self._live_nodes()
+            hanging = {
+                node
+                for node, (task, sent) in self._latest.items()
+                if not task.done() and at - sent < self._hanging_gap_s
+            }
+            nodes = [node for node in self._live_nodes() if node not in hanging]
             if not nodes or len(self._in_flight) >= self._max_in_flight:
                 self.skipped += bool(nodes)
                 skipped_at = at
@@ -183,6 +196,7 @@ class WriteProbe:
         task = asyncio.get_running_loop().create_task(self._attempt(node, self._sent, at))
         self._sent += 1
         self._in_flight[task] = node
+        self._latest[node] = task, at
         task.add_done_callback(self._ended)
 
     def _next(self, nodes: Sequence[str]) -> str:

@@ -1,7 +1,6 @@
 """Describes the peak throughput of reads and writes, and their ratio if the scenarios are comparable.
 
-Users of most writing scenarios pause between their requests, while those of reading scenarios don't, so their peaks
-can't be compared. Scenarios with the same number of users and the same pauses can.
+Think time or a fixed rate caps a run's throughput on any cluster, so only runs without either have a peak.
 """
 
 from __future__ import annotations
@@ -14,14 +13,15 @@ from confman_tui.settings.scenarios import Scenario, by_name, names
 
 
 def peak_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """The highest average throughput of successful reads and writes of any scenario, with users and pauses; then their
-    ratio, or why there is none."""
-    peaks = [(kind, max(results, key=lambda result: _rate(result, kind))) for kind in ("read", "write")]
-    peaks = [(kind, best) for kind, best in peaks if _rate(best, kind) > 0]
-    lines = [_peak_line(results, kind, best) for kind, best in peaks]
-    if len(peaks) == 2:
-        lines.append(_ratio_line(results))
-    return lines
+    """The highest throughput of successful reads and writes among the runs at full speed; then their ratio."""
+    unpaced = [one for one in results if one.rate is None and (known := _scenario(one)) and not known.wait_s[1]]
+    lines = []
+    for kind in ("read", "write"):
+        best = max(unpaced, key=lambda result: _rate(result, kind), default=None)
+        if best is not None and _rate(best, kind) > 0:
+            how = f"{one_line(best.name, 40)}: {_users(best)} without think time" if best.users else best.name
+            lines.append(f"peak {kind} throughput: {rate(_rate(best, kind))} req/s ({how})")
+    return [*lines, *_ratio_lines(unpaced)]
 
 
 def _rate(result: ScenarioResult, kind: str) -> float:
@@ -30,65 +30,27 @@ def _rate(result: ScenarioResult, kind: str) -> float:
     return done / lasted if lasted > 0 else 0.0
 
 
-def _peak_line(results: Sequence[ScenarioResult], kind: str, best: ScenarioResult) -> str:
-    line = f"peak {kind} throughput: {rate(_rate(best, kind))} req/s ({_how(best)})"
-    scenario = _scenario(best)
-    suite = [result for result in results if (held := _scenario(result)) is not None and held.in_suite]
-    if scenario is None or scenario.in_suite or not suite:
-        return line
-    own = max(suite, key=lambda result: _rate(result, kind))
-    if _rate(own, kind) <= 0:
-        return line
-    return f"{line}; without it, as the original suite counts: {rate(_rate(own, kind))} ({_how(own)})"
-
-
-def _ratio_line(results: Sequence[ScenarioResult]) -> str:
-    """The ratio of the fastest pair that can be compared."""
+def _ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
+    """The ratio of the fastest pair with the same users and payload, if there is one."""
     pairs = [
         (read, write)
         for read in results
         for write in results
-        if _rate(read, "read") > 0 and _rate(write, "write") > 0 and _alike(read, write)
+        if _rate(read, "read") > 0 == _rate(read, "write")
+        and _rate(write, "write") > 0 == _rate(write, "read")
+        and (read.users, read.payload_bytes) == (write.users, write.payload_bytes)
     ]
     if not pairs:
-        return (
-            "no ratio of reads to writes: no scenarios that only read and only write ran with as many users and the "
-            "same think time (read-10u and write-stress-10u do)"
-        )
+        return []
     read, write = max(pairs, key=lambda pair: _rate(pair[0], "read"))
     ratio = sensible(_rate(read, "read") / _rate(write, "write"))
-    users = f"{read.users} user{'s' if read.users != 1 else ''} each"
-    return (
-        f"reads to writes, {users}, {_pauses(read)}: {ratio} ({one_line(read.name, 40)} to {one_line(write.name, 40)})"
-    )
-
-
-def _alike(read: ScenarioResult, write: ScenarioResult) -> bool:
-    """Whether one only reads and the other only writes, with the same users and pauses."""
-    reader, writer = _scenario(read), _scenario(write)
-    if reader is None or writer is None or reader.write_share != 0 or writer.write_share != 1:
-        return False
-    same = (read.users, read.payload_bytes, read.rate) == (write.users, write.payload_bytes, write.rate)
-    return same and reader.wait_s == writer.wait_s and read.rate is None
+    which = f"{one_line(read.name, 40)} to {one_line(write.name, 40)}"
+    return [f"reads to writes, {_users(read)} each, without think time: {ratio} ({which})"]
 
 
 def _scenario(result: ScenarioResult) -> Scenario | None:
-    return by_name(result.name) if result.name in names() else None
+    return by_name(result.of_scenario) if result.of_scenario in names() else None
 
 
-def _how(result: ScenarioResult) -> str:
-    """``write-10u: 10 users that pause 50 to 100 ms``; only the name if nothing else is known (stock Locust)."""
-    name = one_line(result.name, 40)
-    if _scenario(result) is None or not result.users:
-        return name
-    return f"{name}: {result.users} user{'s' if result.users != 1 else ''} {_pauses(result)}"
-
-
-def _pauses(result: ScenarioResult) -> str:
-    scenario = _scenario(result)
-    if result.rate is not None:
-        return f"at {result.rate:g} requests/s"
-    if scenario is None or scenario.wait_s[1] == 0:
-        return "without think time"
-    least, most = (f"{seconds * 1000:g}" for seconds in scenario.wait_s)
-    return f"with think time of {least} to {most} ms"
+def _users(result: ScenarioResult) -> str:
+    return f"{result.users} user{'s' * (result.users != 1)}"

@@ -23,7 +23,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
 from confman_tui.load.generator_use import UseTotals
-from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
+from confman_tui.load.run_model import Cause, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.saturation import BoundRule, GeneratorSample
 from confman_tui.results.account import Account
 from confman_tui.results.files.election_files import write_lost
@@ -151,6 +151,7 @@ class ScenarioRun:
         self._began = clock()
         self._scraped = {}
         self._space, self._written, self._full = space or Space(), 0, ""
+        self._resetting_s = 0
         self._rate = plan.rate
         self._rates: list[tuple[float, float]] = []
         self._files: RunFiles | None = None
@@ -216,6 +217,7 @@ class ScenarioRun:
             self._files.latencies(sample)
         self._thresholds.second(sample, self.account.elections, running=self.outcome is None)
         self._stop_before_full(sample)
+        self._warn_of_connection_limit(sample)
         sample = sample.compacted()
         self._emit(SampleRecorded(self.plan.scenario, sample, view.leader, view.term, used, self._bound.lasting))
         self._cluster.incidents.on_sample(sample)
@@ -223,11 +225,21 @@ class ScenarioRun:
 
     def _stop_before_full(self, sample: SecondSample) -> None:
         self._written += sample.writes_ok
-        soon = self._written + STOPS_WITHIN_S * sample.writes_ok
-        if not (self._full or self.outcome or self._space.holds(soon, self.plan.value_bytes)):
+        soon, size = STOPS_WITHIN_S * sample.writes_ok, self.plan.value_bytes
+        # the polled size includes what other clients write
+        fits = self._space.holds(self._written + soon, size) and self._cluster.dataset.polled_space.holds(soon, size)
+        if not (self._full or self.outcome or fits):
             self._full = "its writes were about to use up the cluster's quota"
             self._emit(NoticeGiven(Level.WARNING, f"{self.name} is stopped: {self._full}", self._clock()))
             self._engine.stop_run()
+
+    def _warn_of_connection_limit(self, sample: SecondSample) -> None:
+        """A node that dies resets connections once; one at its limit keeps doing so."""
+        self._resetting_s = self._resetting_s + 1 if sample.failed.get(Cause.RESET) else 0
+        setting = self._cluster.system.facts.connection_limit_setting
+        if setting and self._resetting_s == 3:
+            text = f"a node keeps resetting connections: this address has probably reached its {setting}"
+            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
 
     def _note_generator(self, sample: SecondSample, used: GeneratorSample | None) -> None:
         first = self._bound.verdict is None

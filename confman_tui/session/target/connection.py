@@ -132,6 +132,7 @@ class Connection:
         self._stop = stop
         self._clock = clock
         self._users_nodes: UsersNodes | None = None
+        self._probe_paused: asyncio.Task[None] | None = None
         self.connection_limit: ConnectionLimit | None = None
         host = parse_node(settings.host)
         self.entry = host if host in nodes else nodes[0]
@@ -223,6 +224,7 @@ class Connection:
 
     def on_view(self, view: ClusterView) -> None:
         """A poll ended."""
+        self._pause_probe_while_full()
         if self.demo is not None and len(view.answering) < len(self.nodes):
             for ended in self.demo.take_ended():
                 notice = NoticeGiven(Level.ERROR, ended.sentence, self._clock(), node=ended.node, word=ended.word)
@@ -230,6 +232,17 @@ class Connection:
         self._engine.set_targets(
             view.write_endpoint, view.ready, self._nodes_in_turn, self.monitor.machine.names.others
         )
+
+    def _pause_probe_while_full(self) -> None:
+        """A dashboard that is left open must not write the last bytes of the quota."""
+        full = self.dataset.claimed and self.dataset.polled_space.left == 0
+        if full and self._probe_paused is None:
+            self._probe_paused = asyncio.create_task(self.monitor.observer.stop_probe())
+            text = "the cluster is near its quota: probe writes are paused"
+            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+        elif self._probe_paused is not None and self.dataset.claimed and not (full or self._stop.is_set()):
+            self._probe_paused = None
+            self.monitor.observer.start_probe()
 
     # -- life
 
@@ -364,6 +377,7 @@ class Connection:
             demo=ours,
             faults=self._possible_faults(),
             user_steps=settings.user_steps,
+            rate_steps=settings.rate_steps,
             payload_steps=settings.payload_steps,
             warmup_s=settings.warmup_s,
             repeat=settings.repeat,

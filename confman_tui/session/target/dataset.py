@@ -44,8 +44,6 @@ from confman_tui.workloads.probe import key_prefix
 
 PROGRESS_EVERY_S = 0.1
 """Least seconds between two events about the same progress."""
-SPACE_WITHIN_S = 5.0
-"""How long to wait for the nodes to tell their quota."""
 SURE_S = 0.5
 """Least seconds before the remaining time is estimated, since the first write takes longer than the others."""
 
@@ -109,6 +107,7 @@ class Dataset:
         self._key_space: KeySpace | None = None
         """The keys of the latest workload, until they are removed."""
         self._leftovers: tuple[str, ...] = ()
+        self._space = Space()
         self._other_keys: int | None = None
         """Counted once, because that is expensive for a large cluster."""
         self.registry_files: tuple[str, ...] = ()
@@ -129,11 +128,22 @@ class Dataset:
         return self.tier.value_bytes or self.settings.payload_bytes
 
     async def space(self) -> Space:
-        """What is left of the cluster's quota, which the nodes tell among their metrics."""
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(SPACE_WITHIN_S):
-                return await Space.on(self._client, () if self.settings.no_metrics else self._monitor.view.answering)
-        return Space()
+        """What is left of the cluster's quota, as the nodes tell it now."""
+        found = await Space.on(self._client, self._monitor.view.answering)
+        if found.assumed and not self._space.assumed:
+            outcome = "it is not checked" if found.left is None else "etcd's default of 2 GB is assumed"
+            self._emit(NoticeGiven(Level.WARNING, f"the nodes don't tell their quota: {outcome}", self._clock()))
+        if found == Space():
+            return self.polled_space
+        self._space = found
+        return found
+
+    @property
+    def polled_space(self) -> Space:
+        """The same without a request: by the last known quota, and the database sizes in the latest polls."""
+        health = self._monitor.health.current if self._space.limit is not None else None
+        sizes = [member.db_bytes for member in health.members if member.db_bytes] if health is not None else []
+        return self._space.at(max(sizes)) if sizes else self._space
 
     async def count_keys(self, node: str) -> int:
         """The number of keys on the cluster."""

@@ -4,13 +4,20 @@ freed some, so nothing is begun that would not fit, and a run is stopped before 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
-from dataclasses import dataclass
+import contextlib
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.values import size_words
+from confman_tui.systems.vitals import Vitals
 
+USABLE_SHARE = 0.95
+"""The rest of the quota is for other clients, and for deleting our keys."""
+DEFAULT_QUOTA = 2 * 1024**3
+"""etcd's, for nodes that tell their size but not their quota."""
+ASK_WITHIN_S = 5.0
 _ENTRY_BYTES, _UNUSED_BYTES = 200, 4096
 """An entry takes room for its key and revisions, and leaves up to a page of the store unused."""
 
@@ -21,12 +28,43 @@ class Space:
 
     left: int | None = None
     """In bytes; None: there is no limit, or it is not known."""
+    limit: int | None = None
+    """The database size that our writes stay below."""
+    reclaimable: int = 0
+    """Bytes of the file that are not in use. They count against the quota until it is defragmented."""
+    assumed: bool = False
+    """Whether no node told its quota."""
 
     @classmethod
     async def on(cls, client: ConfmanClient, nodes: Iterable[str]) -> Space:
-        """Ask these nodes, if their system has a quota."""
-        found = await asyncio.gather(*map(client.space_left, nodes))
-        return cls(min((left for left in found if left is not None), default=None))
+        """Ask these nodes, if their system has a quota. One that is slow does not hide the others."""
+        found: list[Vitals] = []
+
+        async def ask(node: str) -> None:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(ASK_WITHIN_S):
+                    found.append(await client.database(node))
+
+        await asyncio.gather(*map(ask, nodes))
+        return cls.of(found)
+
+    @classmethod
+    def of(cls, nodes: Sequence[Vitals]) -> Space:
+        """The room on the fullest of these nodes."""
+        told = min(filter(None, (node.quota_bytes for node in nodes)), default=None)
+        spaces = []
+        for node in nodes:
+            used = max(node.db_bytes or 0, node.db_in_use_bytes or 0)
+            if told is None and used > DEFAULT_QUOTA:
+                return cls(assumed=True)
+            if used or node.quota_bytes:
+                limit = int(USABLE_SHARE * (node.quota_bytes or told or DEFAULT_QUOTA))
+                spaces.append(cls(max(0, limit - used), limit, used - (node.db_in_use_bytes or used), told is None))
+        return min(spaces, key=lambda space: space.left or 0, default=cls())
+
+    def at(self, db_bytes: int) -> Space:
+        """The room now that the largest database has this size."""
+        return self if self.limit is None else replace(self, left=max(0, self.limit - db_bytes))
 
     def holds(self, entries: float, value_bytes: int) -> bool:
         """Whether this many new entries fit."""
@@ -39,9 +77,12 @@ class Space:
     def check_bytes(self, what: str, size: int) -> None:
         """Raise UsageError unless this many bytes fit."""
         if self.left is not None and size > self.left:
+            fix = "compact its history and defragment it"
+            if self.reclaimable >= size - self.left:
+                fix = f"defragment it, which frees {size_words(self.reclaimable)}"
             raise UsageError(
                 f"{what} would take up to {size_words(size)} on each node, and "
-                f"{size_words(self.left or 0)} of the cluster's quota is left: write less, or compact its history"
+                f"{size_words(self.left or 0)} of the cluster's quota is left: write less, or {fix}"
             )
 
 
