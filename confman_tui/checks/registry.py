@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from confman_tui.checks.counters import check_counters
 from confman_tui.checks.leases import check_leases
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.watches import check_watches
@@ -13,6 +14,7 @@ Check = Callable[[RunHistory], Finding | None]
 """A pure function; it returns None if the history has no operations of its kind."""
 
 CHECKS: tuple[Check, ...] = (
+    check_counters,
     check_watches,
     check_leases,
 )

@@ -6,6 +6,7 @@ import random
 from collections.abc import Callable, Mapping, Sequence
 from typing import Protocol
 
+from confman_tui.load.cas_calls import CasCalls
 from confman_tui.load.entries import WriteMaker
 from confman_tui.load.key_calls import KeyCalls
 from confman_tui.load.run_model import RunPlan
@@ -46,6 +47,8 @@ def call_makers(plan: RunPlan, reads: Sequence[Read], writes: WriteMaker) -> dic
         makers[OperationKind.OVERWRITE] = lambda: (OperationKind.OVERWRITE, keys.overwrite())
         makers[OperationKind.DELETE] = lambda: (OperationKind.DELETE, keys.delete())
         makers[OperationKind.LIST] = lambda: (OperationKind.LIST, keys.list())
+        if OperationKind.CAS in plan.workload.mix:
+            makers[OperationKind.CAS] = CasCalls(plan, plan.key_space, writes).next
     return makers
 
 

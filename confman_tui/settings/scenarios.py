@@ -91,6 +91,7 @@ class Scenario:
 
 
 _PACED_PUTS = ({OperationKind.PUT: 1.0}, (0.05, 0.1))
+_COUNTERS = Workload({OperationKind.CAS: 1.0}, (0.01, 0.05), keys=2)
 CATALOGUE: tuple[Scenario, ...] = (
     Scenario("1", "write-1u", 1, 15.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=True),
     Scenario("2", "write-10u", 10, 15.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=True),
@@ -98,6 +99,7 @@ CATALOGUE: tuple[Scenario, ...] = (
     Scenario("4", "read-10u", 10, 15.0, Target.ANY, Workload.put_get(0.0), in_suite=True),
     Scenario("5", "mixed-10u", 10, 30.0, Target.ANY, Workload.put_get(0.2, (0.01, 0.05)), in_suite=True),
     Scenario("6", "write-stress-10u", 10, 15.0, Target.LEADER, Workload.put_get(1.0), in_suite=False),
+    Scenario("7", "cas-10u", 10, 15.0, Target.LEADER, _COUNTERS, in_suite=False),
     Scenario("8", "watch-10u", 10, 15.0, Target.LEADER, Workload(*_PACED_PUTS, watchers=10), in_suite=False),
     Scenario("9", "lease-10u", 10, 15.0, Target.LEADER, Workload(*_PACED_PUTS, leases=10), in_suite=False),
 )
@@ -121,9 +123,19 @@ def _ycsb(name: str, reads: float, updates: float) -> Scenario:
     return custom(Workload(mix, keys=1000, distribution=Distribution.ZIPFIAN, value_sizes=((1000, 1),), name=name))
 
 
+_KUBERNETES = Workload(
+    {OperationKind.GET: 45, OperationKind.CAS: 410},
+    keys=100,
+    value_sizes=((336, 1.5), (367, 10), (1285, 1.5)),
+    watchers=56,
+    routing="round-robin",
+    name="kubernetes",
+)
+"""What etcd counted in 30 s from a Kubernetes 1.34 control plane. The sizes are those of events, leases, configmaps."""
 PRESETS: tuple[Scenario, ...] = (
     _ycsb("ycsb-a", 50, 50),
     _ycsb("ycsb-b", 95, 5),
+    custom(_KUBERNETES, rate=15.0),
 )
 """The workloads that ``--workload`` takes by name."""
 

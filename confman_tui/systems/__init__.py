@@ -6,6 +6,7 @@ A module is all that a system needs; `confman_tui.systems.interface` says what i
 from collections.abc import Mapping
 from typing import Final
 
+from confman_tui.systems.cas import Swaps
 from confman_tui.systems.confman import Confman
 from confman_tui.systems.consul import Consul
 from confman_tui.systems.etcd import Etcd
@@ -20,4 +21,6 @@ CONFMANS_ACCESS: Final = Access()
 
 def supports(system: System, operation: str) -> bool:
     """Whether a workload may send this operation to a system."""
+    if operation == "cas":
+        return isinstance(system, Swaps)
     return operation in ("get", "put", "overwrite", "delete", "list")

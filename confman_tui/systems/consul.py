@@ -17,6 +17,7 @@ from urllib.parse import quote
 
 from confman_tui.systems import consul_health
 from confman_tui.systems.base64_value import EncodedValue, text_of
+from confman_tui.systems.cas import Swap, Versioned
 from confman_tui.systems.interface import (
     UNKNOWN_CLIENT,
     Account,
@@ -241,6 +242,28 @@ class Consul:
     def delete(self, namespace: str, key: str | None = None) -> Request:
         """See `System`."""
         return Request("DELETE", _path(f"{namespace}/") + "?recurse" if key is None else _path(f"{namespace}/{key}"))
+
+    def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
+        """See `Swaps`. Unlike ``?cas=``, a transaction returns the new index."""
+        swap = {
+            "Verb": "cas",
+            "Key": f"{namespace}/{key}",
+            "Index": revision,
+            "Value": b64encode(value.encode()).decode(),
+        }
+        return Request("PUT", "/v1/txn", json.dumps([{"KV": swap}]).encode())
+
+    def swap_result(self, body: bytes) -> Swap:
+        """See `Swaps`. A conflict is a 409, but so is a missing permission."""
+        answer = json.loads(body)
+        if answer["Errors"] and answer["Errors"][0]["What"].endswith("index is stale"):
+            return Swap(False, None)
+        return Swap(True, Versioned(int(answer["Results"][0]["KV"]["ModifyIndex"])))
+
+    def versioned(self, body: bytes) -> Versioned:
+        """See `Swaps`."""
+        (entry,) = json.loads(body)
+        return Versioned(int(entry["ModifyIndex"]), text_of(entry["Value"] or ""))
 
     def is_deleted(self, body: bytes) -> bool:
         """Whether the body of a 200 confirms a `delete`."""

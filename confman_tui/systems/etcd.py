@@ -15,6 +15,7 @@ from typing import Any, Final, Generic, TypeVar
 
 from confman_tui.systems import etcd_health
 from confman_tui.systems.base64_value import EncodedValue, text_of
+from confman_tui.systems.cas import Swap, Versioned
 from confman_tui.systems.interface import (
     UNKNOWN_CLIENT,
     Account,
@@ -240,6 +241,27 @@ class Etcd:
         which = _range(f"{namespace}/") if key is None else {"key": _key(f"{namespace}/{key}")}
         return _request("/v3/kv/deleterange", which)
 
+    def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
+        """See `Swaps`: the transaction that Kubernetes sends, which reads the key if the comparison fails."""
+        name = {"key": _key(f"{namespace}/{key}")}
+        transaction = {
+            "compare": [{**name, "target": "MOD", "mod_revision": str(revision)}],
+            "success": [{"request_put": {**name, "value": _key(value)}}],
+            "failure": [{"request_range": name}],
+        }
+        return _request("/v3/kv/txn", transaction)
+
+    def swap_result(self, body: bytes) -> Swap:
+        """See `Swaps`."""
+        answer = json.loads(body)
+        if answer.get("succeeded") is True:
+            return Swap(True, Versioned(int(answer["header"]["revision"])))
+        return Swap(False, _versioned(answer["responses"][0]["response_range"]))
+
+    def versioned(self, body: bytes) -> Versioned:
+        """See `Swaps`."""
+        return _versioned(json.loads(body))
+
     def is_deleted(self, body: bytes) -> bool:
         """Whether the body of a 200 confirms a `delete`."""
         return isinstance(_parsed(body).get("header"), dict)
@@ -264,6 +286,11 @@ class Etcd:
 def _key(text: str) -> str:
     """A key or a value as it stands in a body."""
     return b64encode(text.encode("utf-8", "surrogatepass")).decode()
+
+
+def _versioned(range_response: Mapping[str, Any]) -> Versioned:
+    found = range_response.get("kvs")
+    return Versioned(int(found[0]["mod_revision"]), text_of(found[0].get("value", ""))) if found else Versioned(0)
 
 
 def _range(beginning: str) -> dict[str, str]:

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
+from confman_tui.checks.counters import read_counters
 from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
+from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.history.finding import Status
 from confman_tui.results.files.history_file import save_history, truncation
 from confman_tui.results.files.output_folder import ResultsError
@@ -16,6 +18,7 @@ from confman_tui.session.running.fault_conductor import wait_for_recovery
 from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
+from confman_tui.settings.workload import OperationKind
 
 
 async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = False) -> ScenarioResult:
@@ -36,6 +39,12 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
     history = RunHistory(log, tuple(cluster.incidents.faults), started, outcome.ended, run.plan.access.system, lost)
     # if the program is ending, this returns at once and reports that the writes were not checked
     verification = await verify_run(session, run, history) if run.plan.write_share > 0 else None
+    # the swaps that a lost worker never reported would look like doubled updates
+    if run.plan.key_space is not None and OperationKind.CAS in run.plan.workload.mix and not outcome.invalid:
+        requests = LeaderRequests(
+            lambda: cluster.monitor.view.write_endpoint, session.stop_verifying, patience_s=session.settings.wait_s
+        )
+        log.extend(await read_counters(cluster.client, requests, run.plan.key_space))
     # checks may compute for seconds, which must not block the session
     findings = await asyncio.to_thread(run_checks, history)
     reads = None

@@ -1,0 +1,151 @@
+"""Checks counters that were incremented by compare-and-swap.
+
+A swap writes the count that it expects, plus one. So every count from 1 to a counter's final value was written by
+exactly one swap, which was acknowledged or is indeterminate. An update is *lost* if two acknowledged swaps wrote the
+same count, or if the final value is below an acknowledged one. It is *doubled* if a count has no swap that may have
+written it: one was applied twice, or although it was reported as a conflict or a failure and therefore repeated.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Mapping
+from contextlib import aclosing, suppress
+from heapq import nsmallest
+from itertools import count
+
+from confman_tui.checks.fault_context import after_fault, fault_bars, host
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
+from confman_tui.core.clock import now
+from confman_tui.core.errors import ClusterError
+from confman_tui.history.finding import Bar, Evidence, Finding, Status
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.workloads.keyspace import KeySpace
+
+CHECK = "counters"
+_DIGITS = 10
+_MAX_BARS = 8
+_OUTCOME_WORDS = {
+    WriteOutcome.ACKNOWLEDGED: "ok",
+    WriteOutcome.CONFLICT: "conflict",
+    WriteOutcome.UNKNOWN: "indeterminate",
+}
+
+
+def counter_text(value: int, filler: str) -> str:
+    """A counter's value, as long as the filler."""
+    return f"{value:0{_DIGITS}d}{filler[_DIGITS:]}"
+
+
+def count_in(text: str) -> int:
+    """The count in a `counter_text`. Any other text has lost its count, which is then 0."""
+    return int(text[:_DIGITS]) if text[:_DIGITS].isdecimal() else 0
+
+
+async def read_counters(client: ConfmanClient, requests: LeaderRequests, keys: KeySpace) -> list[Operation]:
+    """The final values, read linearizably: a get for each counter that exists, then a list that marks them as complete.
+    Empty if they could not be read."""
+    namespace, ok = keys.namespaces.counters, WriteOutcome.ACKNOWLEDGED
+
+    async def read(node: str) -> list[Operation]:
+        start = now()
+        async with aclosing(client.each_entry(node, namespace)) as entries:
+            reads = [
+                Operation(Kind.GET, namespace, entry.key, count_in(entry.value), start, now(), node, ok)
+                async for entry in entries
+                if keys.contains(namespace, entry.key)
+            ]
+        return [*reads, Operation(Kind.LIST, namespace, "", len(reads), start, now(), node, ok)]
+
+    with suppress(ClusterError, StoppedError):
+        return await requests.do(read)
+    return []
+
+
+class _CountSet:
+    """A set of (counter, count) as bit masks: a long run has millions, nearly all consecutive."""
+
+    def __init__(self) -> None:
+        self._blocks = defaultdict[tuple[str, int], int](int)
+
+    def has(self, key: str, value: int) -> bool:
+        return bool(self._blocks[key, value >> 10] >> (value & 1023) & 1)
+
+    def add(self, key: str, value: int) -> bool:
+        """Returns whether it is new."""
+        new = not self.has(key, value)
+        self._blocks[key, value >> 10] |= 1 << (value & 1023)
+        return new
+
+
+class _Tally:
+    """One pass over the swaps. ``finals`` is None if the final values are not known."""
+
+    def __init__(self, history: RunHistory, finals: Mapping[str, int] | None) -> None:
+        self.outcomes = Counter[WriteOutcome]()
+        self.lost = 0
+        self.first: tuple[str, int, str] | None = None
+        """Counter, count and description of the first violation."""
+        won, explained, unexplained = _CountSet(), _CountSet(), Counter(finals or {})
+        for swap in history.log.of(Kind.CAS):
+            self.outcomes[swap.outcome] += 1
+            final = swap.value if finals is None else finals.get(swap.key, 0)
+            if swap.ok and not won.add(swap.key, swap.value):
+                self._lose(swap, "was acknowledged twice")
+            elif swap.ok and swap.value > final:
+                self._lose(swap, f"was acknowledged, but the final value is {final:,}")
+            if (swap.ok or swap.outcome is WriteOutcome.UNKNOWN) and swap.value <= final:
+                unexplained[swap.key] -= explained.add(swap.key, swap.value)
+        self.doubled = (+unexplained).total()
+        if self.doubled and self.first is None:
+            key = next(iter(+unexplained))
+            value = next(value for value in count(1) if not explained.has(key, value))
+            self.first = key, value, "was applied, but no such swap was acknowledged or is indeterminate"
+
+    def _lose(self, swap: Operation, why: str) -> None:
+        self.lost += 1
+        self.first = self.first or (swap.key, swap.value, why)
+
+
+def check_counters(history: RunHistory) -> Finding | None:
+    """Fails for a lost or doubled update. Inconclusive without the final values, or without a successful swap."""
+    if (any_swap := next(history.log.of(Kind.CAS), None)) is None:
+        return None
+    reads = list(history.log.of(Kind.GET, Kind.LIST, namespace=any_swap.namespace))
+    complete = any(read.kind is Kind.LIST for read in reads)
+    tally = _Tally(history, {read.key: read.value for read in reads if read.kind is Kind.GET} if complete else None)
+    swapped, conflicts, unknown = (tally.outcomes[outcome] for outcome in _OUTCOME_WORDS)
+    metrics: dict[str, int | float | str | None] = {
+        "swapped": swapped,
+        "conflicts": conflicts,
+        "indeterminate": unknown,
+    }
+    metrics |= {"lost": tally.lost, "doubled": tally.doubled}
+    counts = f"({swapped:,} swapped, {conflicts:,} conflicts, {unknown:,} indeterminate)"
+    updates = f"{tally.lost:,} lost and {tally.doubled:,} doubled updates"
+    if tally.first is not None:
+        evidence = _evidence(history, *tally.first)
+        return Finding(CHECK, Status.FAILED, f"{updates} {counts}", brief=updates, metrics=metrics, evidence=evidence)
+    if not (complete and swapped):
+        why = "no swap succeeded" if complete else "the final values were not read"
+        return Finding(CHECK, Status.INCONCLUSIVE, f"{why} {counts}", metrics=metrics)
+    return Finding(CHECK, Status.PASSED, f"{updates} {counts}", metrics=metrics)
+
+
+def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:
+    """The swaps that wrote this count or its neighbours, and the faults from then on."""
+    near = (swap for swap in history.log.of(Kind.CAS) if swap.key == key and abs(swap.value - value) <= 1)
+    swaps = nsmallest(_MAX_BARS, near, key=lambda swap: (not (swap.ok and swap.value == value), swap.value != value))
+    notes = [f"{key}: the swap from {value - 1:,} to {value:,} {why}."]
+    bars = []
+    for swap in sorted(swaps, key=lambda swap: swap.start):
+        label = f"cas {swap.value - 1}→{swap.value} {_OUTCOME_WORDS.get(swap.outcome, 'failed')}"
+        bars.append(Bar(f"user {swap.client}", swap.start, swap.end, label, swap.ok and swap.value == value))
+        if bars[-1].violation:
+            when = f"{swap.end - history.started:.2f} s into the run{after_fault(history.faults, swap.end)}"
+            notes.append(f"{host(swap.node)} acknowledged it to user {swap.client} {when}.")
+    faults = fault_bars(history.faults, bars[0].start, history.ended) if bars else []
+    return Evidence(tuple(notes), (*bars, *faults))

@@ -1,0 +1,116 @@
+"""Increments counters by compare-and-swap. `confman_tui.checks.counters` checks the result.
+
+Like a Kubernetes API server, a process swaps against the state that it saw last, without reading first. It reads only
+after a conflict whose response does not say what the key holds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import NamedTuple
+
+from confman_tui.checks.counters import count_in, counter_text
+from confman_tui.history.operation import Kind
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.load.entries import Mutation, WriteMaker
+from confman_tui.load.run_model import RunPlan
+from confman_tui.settings.workload import OperationKind
+from confman_tui.systems import SYSTEMS
+from confman_tui.systems.cas import MALFORMED, Swaps, Versioned
+from confman_tui.systems.interface import Meaning, Outcome, Request
+from confman_tui.workloads.keyspace import KeySpace, key_chooser
+
+
+class _State(NamedTuple):
+    revision: int
+    value: int
+
+    @classmethod
+    def of(cls, found: Versioned) -> _State:
+        return cls(found.revision, count_in(found.value)) if found.revision else _ABSENT
+
+
+_ABSENT = _State(0, 0)
+_Learn = Callable[[_State | None], None]
+"""Takes a counter's state from a response; None: it has changed, and must be read."""
+
+
+class CasCalls:
+    """Makes the requests of one process. Counters start absent, which counts as 0."""
+
+    def __init__(self, plan: RunPlan, keys: KeySpace, writes: WriteMaker) -> None:
+        system = SYSTEMS[plan.access.system]
+        assert isinstance(system, Swaps)
+        self._system: Swaps = system
+        self._read = system.read
+        self._keys = keys
+        self._payload = writes.payload
+        self._choose = key_chooser(keys.count, plan.workload.distribution)
+        self._seen: dict[int, _State | None] = {}
+
+    def next(self) -> tuple[OperationKind, _Increment | _Refresh]:
+        """Increment a counter, or read it if its state is not known."""
+        number = self._choose()
+        namespace, key = self._keys.namespaces.counters, self._keys.name(number)
+        seen = self._seen.get(number, _ABSENT)
+        learn = partial(self._learn, number, seen)
+        if seen is None:
+            return OperationKind.GET, _Refresh(self._read(namespace, key).request, self._system, learn)
+        value = counter_text(seen.value + 1, self._payload(b"").decode())
+        request = self._system.swap(namespace, key, seen.revision, value)
+        return OperationKind.CAS, _Increment(namespace, key, request, seen.value, self._system, learn)
+
+    def _learn(self, number: int, assumed: _State | None, found: _State | None) -> None:
+        """Responses overtake each other, so an older state replaces only the one that it has refuted."""
+        held = self._seen.get(number, _ABSENT)
+        if held is None or held == assumed or (found is not None and found.revision > held.revision):
+            self._seen[number] = found
+
+
+class _Increment(Mutation):
+    """Its `Operation.value` is the count that it writes. A conflict is a successful request."""
+
+    kind = Kind.CAS
+
+    def __init__(self, namespace: str, key: str, request: Request, expected: int, system: Swaps, learn: _Learn) -> None:
+        super().__init__(namespace, key, request, expected + 1)
+        self.revision = expected
+        self._system = system
+        self._learn = learn
+
+    def is_in(self, body: bytes | None) -> bool:
+        try:
+            swapped, current = self._system.swap_result(body or b"")
+            if current is None:
+                self._learn(None)
+            else:
+                self._learn(_State(current.revision, self.digest) if swapped else _State.of(current))
+        except MALFORMED:
+            return False
+        self.outcome = WriteOutcome.ACKNOWLEDGED if swapped else WriteOutcome.CONFLICT
+        return True
+
+    def expects(self, outcome: Outcome, body: bytes) -> bool:
+        return self.is_in(body) and self.outcome is WriteOutcome.CONFLICT
+
+
+class _Refresh:
+    """A read of a counter."""
+
+    def __init__(self, request: Request, system: Swaps, learn: _Learn) -> None:
+        self.request = request
+        self._system = system
+        self._learn = learn
+
+    def is_in(self, body: bytes | None) -> bool:
+        try:
+            self._learn(_State.of(self._system.versioned(body or b"")))
+        except MALFORMED:
+            return False
+        return True
+
+    def expects(self, outcome: Outcome, body: bytes) -> bool:
+        if missing := outcome.meaning is Meaning.MISSING:
+            self._learn(_ABSENT)
+        return missing

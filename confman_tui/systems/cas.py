@@ -1,0 +1,39 @@
+"""Compare-and-swap: the optional part of a system that has conditional writes."""
+
+from __future__ import annotations
+
+from typing import NamedTuple, Protocol, runtime_checkable
+
+from confman_tui.systems.interface import Request
+
+MALFORMED = (ValueError, KeyError, TypeError, IndexError, AttributeError, OverflowError, RecursionError)
+"""What the parsers of `Swaps` may raise for a response of another form."""
+
+
+class Versioned(NamedTuple):
+    """A key's value and the revision of its last change; 0 if the key does not exist."""
+
+    revision: int
+    value: str = ""
+
+
+class Swap(NamedTuple):
+    """The response to a compare-and-swap."""
+
+    swapped: bool
+    current: Versioned | None
+    """After a swap, the new revision. After a conflict, what the key holds, or None if the system does not say."""
+
+
+@runtime_checkable
+class Swaps(Protocol):
+    """A `System` with compare-and-swap."""
+
+    def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
+        """Writes the value only if the key's last change has this revision."""
+
+    def swap_result(self, body: bytes) -> Swap:
+        """Parse the response to `swap`, whatever its status. Raises one of `MALFORMED` for an error."""
+
+    def versioned(self, body: bytes) -> Versioned:
+        """Parse the 200 of a `System.read`. Raises one of `MALFORMED`."""
