@@ -52,6 +52,9 @@ class SessionCommands(Protocol):
     def sweep(self, sizes: tuple[int, ...]) -> None:
         """Measure reads and writes at several numbers of entries, in ascending order."""
 
+    def set_routing(self, routing: str | None, keepalive_s: float) -> None:
+        """Set ``--routing`` and ``--keepalive`` for the next runs."""
+
     def put_back(self) -> None:
         """Restore the seeded state by removing what runs have written."""
 

@@ -30,7 +30,7 @@ from confman_tui.results.model import DrillEnded as DrillEnded
 from confman_tui.results.model import DrillRound as DrillRound
 from confman_tui.results.model import ScenarioResult, Series, ThresholdResult
 from confman_tui.settings.fault_kinds import FaultKind
-from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.scenarios import KEEPALIVE_S, Reads
 from confman_tui.settings.volume import Volume
 
 
@@ -363,6 +363,9 @@ class ConfigurationChanged:
     """What the nodes are, with the version where they tell it: ``etcd 3.5.16``. Empty: not known."""
     rate_steps: tuple[int, ...] = ()
     """The rates of a series; empty: no such series."""
+    routing: str | None = None
+    """None: the scenario's own."""
+    keepalive_s: float = KEEPALIVE_S
 
 
 @dataclass(frozen=True, slots=True)

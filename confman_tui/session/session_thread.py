@@ -197,6 +197,10 @@ class SessionThread:
             Activities.do_at_once, lambda session: changes.vary(session, user_steps, payload_steps, warmup_s, repeat)
         )
 
+    def set_routing(self, routing: str | None, keepalive_s: float) -> None:
+        """See `SessionCommands.set_routing`."""
+        self._post(Activities.do_at_once, lambda session: changes.set_routing(session, routing, keepalive_s))
+
     def change_rate(self, factor: float) -> None:
         """See `SessionCommands.change_rate`."""
         self._post(Activities.do_at_once, lambda session: changes.change_rate(session, factor))

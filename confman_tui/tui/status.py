@@ -56,6 +56,10 @@ def writes(frame: Frame, look: Look) -> Part:
         seconds = now - state.open_window.start
         lasted = numbers.short_seconds(seconds) if seconds < 60 else numbers.minutes(seconds)
         return Part(f" ✕ NO WRITES for {lasted} ", look.pill(look.alarm), 0, f" ✕ NO WRITES {lasted} ", 4)
+    if state.running is not None and (sample := state.sample) is not None and sample.still_stalled:
+        users = f"{sample.still_stalled:,} user{'s' * (sample.still_stalled != 1)}"
+        lasted = numbers.short_seconds(sample.client_stall_s or 0.0)
+        return Part(f" ▲ client stall {lasted} · {users} ", look.pill(look.warn), 0, f" ▲ stall {lasted} ", 4)
     if state.last_ack is None or now - state.last_ack > FRESH_S + 0.5:
         # nothing writes, and a probe would take capacity from the run's reads
         return _reads(state, look) or Part(" ○ no write traffic ", look.pill(look.dim), 0)
@@ -333,6 +337,8 @@ def cluster(state: UiState, look: Look) -> list[Part]:
         changed.append(f"{config.repeat} runs")
     if words := reads_words(config.reads):
         changed.append(words)
+    if config.routing:
+        changed.append(f"routing {config.routing}")
     if changed:
         parts.append(Part(f"next runs: {', '.join(changed)}", look.warn, 5))
     return parts

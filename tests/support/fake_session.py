@@ -64,6 +64,9 @@ class FakeSession:
     def sweep(self, sizes: tuple[int, ...]) -> None:
         self.calls.append(("sweep", sizes))
 
+    def set_routing(self, routing: str | None, keepalive_s: float) -> None:
+        self.calls.append(("set_routing", routing, keepalive_s))
+
     def put_back(self) -> None:
         self.calls.append(("put_back",))
 

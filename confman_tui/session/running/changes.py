@@ -7,6 +7,7 @@ from typing import Any
 
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.session import Session
+from confman_tui.settings.scenarios import Reads, Routing
 
 
 def override(
@@ -32,6 +33,14 @@ def vary(
         warmup_s=warmup_s,
         repeat=repeat,
     )
+
+
+def set_routing(session: Session, routing: str | None, keepalive_s: float) -> None:
+    """Set the routing of the next runs, unless ``--reads`` or ``--writes`` contradicts it."""
+    if routing not in (None, Routing.HEALTHY) and {session.settings.reads, session.settings.writes} - {Reads.ALL, None}:
+        session.notice(f"routing {routing} uses all nodes: start without --reads and --writes", Level.WARNING)
+    else:
+        _change_settings(session, routing=routing, keepalive_s=keepalive_s)
 
 
 def _change_settings(session: Session, **changes: Any) -> None:

@@ -382,6 +382,8 @@ class Connection:
             warmup_s=settings.warmup_s,
             repeat=settings.repeat,
             reads=Reads(settings.reads),
+            routing=settings.routing,
+            keepalive_s=settings.keepalive_s,
             fsync=ours and settings.demo_fsync,
             insecure=self.insecure,
             system=self.found.title,

@@ -33,6 +33,7 @@ _FIGURES = (
     ("± 95 %", "half the confidence interval of the mean over repeated runs"),
     ("within the noise", "a difference no larger than the spread of repeated runs explains"),
     ("write downtime", "from the last acknowledgement before to the first one after"),
+    ("client stall", "the longest that one user went without a success, think time excluded"),
     ("reads", "▁ fresh, ▓ stale (an overwritten value, with its age), also in its node's lane, × no node answers"),
     ("thresholds", "✔ passed, ✖ failed or unknown, … not yet, with the present value (--threshold)"),
     ("generator", "amber ▲ when this program, not the cluster, is the limit: the row keeps the mark"),

@@ -1,4 +1,4 @@
-"""The dialog for the settings of the next runs: users, rate, duration, payload, warm-up and repeats."""
+"""The dialog for the settings of the next runs: users, rate, duration, payload, warm-up, repeats and routing."""
 
 from __future__ import annotations
 
@@ -45,6 +45,8 @@ class OverridesDialog(AskDialog[Settings]):
             yield from self.field("payload", payload, "10, 1KB, 1MB: a series", "1KB")
             yield from self.field("warmup", _number(present.warmup_s), "seconds, left out", "0")
             yield from self.field("repeat", str(present.repeat), "runs of each scenario", "1")
+            yield from self.field("routing", present.routing or "", "round-robin, pinned", "healthy")
+            yield from self.field("keepalive", _number(present.keepalive_s), "s, drops a silent node", "40")
             yield from self.buttons()
 
     def on_mount(self) -> None:

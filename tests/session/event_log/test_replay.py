@@ -117,6 +117,7 @@ _ARGUMENTS: dict[str, tuple[Any, ...]] = {
     "choose_tier": ("large",),
     "override": (1, 2.0),
     "change_rate": (1.1,),
+    "set_routing": ("pinned", 1.0),
     "vary": ((), (), 0.0, 1),
     "sweep": ((100,),),
     "cause_fault": (FaultKind.KILL, "http://127.0.0.1:6100"),
