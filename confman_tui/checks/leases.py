@@ -125,8 +125,8 @@ def check_leases(history: RunHistory) -> Finding | None:
     noun = "sessions" if history.system == "consul" else "leases"
     lost = {ending: len(leases) for ending, leases in audit.lost.items()}
     unsettled = max(0, audit.expected - len(audit.settled))
-    parts = [f"{count:,} of {audit.granted:,} {noun} {_TEXT[ending]}" for ending, count in lost.items() if count]
-    parts += [f"{unsettled:,} of {audit.expected:,} {noun} could not be checked after the run"] if unsettled else []
+    parts = [f"{count:,} {_TEXT[ending]}" for ending, count in lost.items() if count]
+    parts += [f"{unsettled:,} could not be checked after the run"] if unsettled else []
     if lost[Ending.REVOKED]:
         status, brief = Status.FAILED, f"{noun} revoked early"
     elif unsettled or lost[Ending.UNEXPLAINED]:
@@ -136,7 +136,7 @@ def check_leases(history: RunHistory) -> Finding | None:
     else:
         status, brief = Status.PASSED, ""
         parts = [
-            f"{audit.granted:,} of {audit.granted:,} {noun} kept alive",
+            "all kept alive",
             f"longest renewal gap {audit.longest_gap_s:.2f} s",
         ]
     ranks = [rank / 100 for rank in nearest_ranks(audit.latencies, (50, 99))] if audit.latencies else (None, None)
@@ -152,7 +152,7 @@ def check_leases(history: RunHistory) -> Finding | None:
         **{ending.value: count for ending, count in lost.items()},
         "unchecked": unsettled,
     }
-    summary = f"{'; '.join(parts)} (TTL {audit.ttl_s} s)"
+    summary = f"{'; '.join(parts)} ({noun} held: {audit.expected:,}, TTL {audit.ttl_s} s)"
     return Finding("leases", status, summary, brief=brief, metrics={**metrics}, evidence=_evidence(audit, history))
 
 

@@ -37,20 +37,23 @@ class WatchTimes:
         self.silence = Bar("", 0.0, 0.0, "no events")
         """The longest time between two events of a watcher, with the member that fell silent."""
         self._opened: dict[int, float] = {}
+        self._given_up: set[int] = set()
         self._last: dict[int, Operation] = {}
 
     def take(self, operation: Operation) -> float | None:
         """Take the next operation. Returns the latency in seconds if it is an event that counts for its member."""
         if operation.kind is Kind.WATCH_OPEN:
             self._opened[operation.client] = operation.start
+        elif operation.kind is Kind.WATCH_PUT and not operation.ok:
+            self._given_up.add(operation.value)
         if operation.kind is not Kind.WATCH_EVENT or operation.start == operation.end:
             return None
         self._extend(self._last.get(operation.client, operation), operation.end)
         self._last[operation.client] = operation
         latency = operation.end - operation.start
         self.latencies[""][round(latency * 1e5)] += 1
-        if operation.start < self._opened.get(operation.client, 0.0):
-            return None  # the watcher is catching up, and this member did not cause the delay
+        if operation.start < self._opened.get(operation.client, 0.0) or operation.value in self._given_up:
+            return None  # the watcher is catching up, or the write was stalled: this member did not cause the delay
         self.latencies[operation.node][round(latency * 1e5)] += 1
         return latency
 
@@ -165,7 +168,7 @@ def check_watches(history: RunHistory) -> Finding | None:
     delivery, times = _Delivery(history), WatchTimes()
     if not delivery.watchers:
         return None
-    for operation in history.log.of(Kind.WATCH_OPEN, Kind.WATCH_EVENT):
+    for operation in history.log.of(*WATCH_KINDS):
         times.take(operation)
     silence_s = round(times.longest_silence_s(history.ended), 3)
     names = ("writes", "events", *_VIOLATIONS, "resumed", "compacted", "moved_at_end", "unchecked")

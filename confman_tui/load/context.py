@@ -213,7 +213,7 @@ def from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writ
         workload=Workload.put_get(0.0),
         payload_bytes=int(size),
         namespaces=namespaces,
-        keys=read_registry(Path(variables["BENCH_KEY_REGISTRY_FILE"])) if reads else (),
+        keys=read_registry(Path(variables["BENCH_KEY_REGISTRY_FILE"].strip())) if reads else (),
         api_key=variables["BENCH_API_KEY"].strip(),
     )
     return RunContext(plan, TargetBoard(Targets(node, (node,), node, (node,))), stock=True)

@@ -29,6 +29,7 @@ ALL: dict[str, tuple[list[str], list[str]]] = {
     "graph_cost": ([], []),
     "replay": ([], ["--seconds", "600", "--seeks", "5"]),
     "demo_cluster": ([], []),
+    "streams": ([], ["--count", "3", "--seconds", "1"]),
     "seeding": ([], ["--entries", "1000"]),
     "run_store": ([], ["--runs", "200", "--seconds", "5"]),
 }

@@ -100,6 +100,12 @@ def test_a_silence_is_blamed_on_the_member_that_was_left():
     assert (metrics["max_ms"], metrics["max_ms@b:1"]) == (2510, 10)
 
 
+def test_a_stalled_write_counts_for_no_member():
+    given_up = op(Kind.WATCH_PUT, 2, 3, value=2, outcome=UNKNOWN)
+    metrics = watch_finding([1, given_up, event(2, end=3.005), 3, 4, 5], acknowledged=[1, 3, 4, 5]).metrics
+    assert (metrics["max_ms"], metrics["max_ms@a:1"]) == (1005, 10)
+
+
 def held(*operations):
     """A lease of 5 s whose renewal was sent at second 2 and acknowledged at second 3."""
     granted = [announcement(Kind.LEASE_GRANT, 1, 0), op(Kind.LEASE_GRANT, 0, revision=5)]

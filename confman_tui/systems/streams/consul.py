@@ -30,7 +30,7 @@ class ConsulStreams:
     max_watchers = 64
     """Each takes one of the 200 connections that an agent allows per client address."""
     ttl_s = 10
-    ttl_range_s = (10, 86_400)
+    ttl_range_s = (10, 3600)
 
     def put(self, key: str, number: int) -> Call[int]:
         """See `Streams`. Only a transaction returns the index of a write."""

@@ -28,7 +28,7 @@ class EtcdStreams:
     limits_connections = False
     max_watchers = 1000
     ttl_s = 5
-    ttl_range_s = (2, 86_400)
+    ttl_range_s = (2, 3600)
 
     def put(self, key: str, number: int) -> Call[int]:
         """See `Streams`."""

@@ -62,6 +62,7 @@ def _what_it_does(scenario: Scenario) -> str:
     people = "1 user" if scenario.users == 1 else f"{scenario.users} users"
     share = scenario.write_share
     what = "writes" if share == 1 else "reads" if share == 0 else f"{share * 100:.0f} % writes"
+    what = "watches" if scenario.workload.watchers else "leases" if scenario.workload.leases else what
     return f"{people}, {what}, {scenario.duration_s:.0f} s"
 
 

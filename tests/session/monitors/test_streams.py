@@ -1,0 +1,39 @@
+"""Which watchers and leases a run may have."""
+
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+
+from confman_tui.core.errors import UsageError
+from confman_tui.session.monitors.streams import planned_streams
+from confman_tui.settings.scenarios import by_name
+from confman_tui.systems.interface import Access
+
+
+def planned(system, name, users=10, **changes):
+    workload = replace(by_name(name).workload, **changes)
+    return planned_streams(
+        SimpleNamespace(scenario=name, users=users, rate=None, workload=workload, access=Access(system))
+    )
+
+
+def test_each_user_has_one_with_the_systems_ttl():
+    assert planned("etcd", "lease-10u", 30) == (0, 30, 5)
+    assert planned("consul", "write-10u", watchers=2, leases=3) == (2, 3, 10)
+
+
+@pytest.mark.parametrize(
+    ("system", "name", "changes", "message"),
+    [
+        ("confman", "watch-10u", {}, "watch-10u needs watchers, and Confman's API has no such"),
+        ("confman", "lease-10u", {}, "lease-10u needs leases"),
+        ("consul", "watch-10u", {"users": 65}, "at most 64"),
+        ("consul", "lease-10u", {"lease_ttl_s": 5}, "from 10"),
+        ("etcd", "lease-10u", {"lease_ttl_s": 2.5}, "whole seconds"),
+        ("etcd", "write-10u", {"leases": 10_000}, "at least 50 s"),
+    ],
+)
+def test_what_is_impossible_is_refused_by_name(system, name, changes, message):
+    with pytest.raises(UsageError, match=message):
+        planned(system, name, **changes)
