@@ -45,8 +45,15 @@ class SessionCommands(Protocol):
     def change_rate(self, factor: float) -> None:
         """Multiply the rate of the present open loop; `RateChanged` has the new one."""
 
-    def vary(self, user_steps: tuple[int, ...], payload_steps: tuple[int, ...], warmup_s: float, repeat: int) -> None:
-        """Vary the next runs: each scenario at several numbers of users or payloads (empty: not varied), with
+    def vary(
+        self,
+        user_steps: tuple[int, ...],
+        payload_steps: tuple[int, ...],
+        warmup_s: float,
+        repeat: int,
+        rate_steps: tuple[int, ...] = (),
+    ) -> None:
+        """Vary the next runs: each scenario at several numbers of users, payloads or rates (empty: not varied), with
         ``warmup_s`` seconds of warm-up before each run and ``repeat`` runs of each."""
 
     def sweep(self, sizes: tuple[int, ...]) -> None:
@@ -54,6 +61,9 @@ class SessionCommands(Protocol):
 
     def set_routing(self, routing: str | None, keepalive_s: float) -> None:
         """Set ``--routing`` and ``--keepalive`` for the next runs."""
+
+    def find_capacity(self, scenario: str, thresholds: Sequence[str], step_s: float) -> None:
+        """Search for the highest rate of a scenario that meets the thresholds, in trials of ``step_s`` seconds."""
 
     def put_back(self) -> None:
         """Restore the seeded state by removing what runs have written."""

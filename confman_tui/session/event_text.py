@@ -185,7 +185,9 @@ def _run_line(event: Event, name: Name, now: float) -> EventLine | None:
         case ConfirmationNeeded(volume):
             return EventLine(event.at, "▲", f"not seeded unless confirmed: {volume}", Topic.PROBLEMS, Level.WARNING)
         case SeriesEnded(series):
-            return EventLine(now, "◆", headline(series, "series"), Topic.RUNS, _level(series))
+            return EventLine(
+                now, "◆", headline(series, series.title if series.capacity else "series"), Topic.RUNS, _level(series)
+            )
         case _:
             return None
 

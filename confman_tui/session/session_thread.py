@@ -22,6 +22,7 @@ from confman_tui.session.events import Phase, PhaseChanged, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
 from confman_tui.session.running.activities import BY_PERSON, Activities, Activity
+from confman_tui.session.running.capacity import run_capacity
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
@@ -148,6 +149,11 @@ class SessionThread:
 
         self._post(Activities.begin, Activity("the sweep", work))
 
+    def find_capacity(self, scenario: str, thresholds: Sequence[str], step_s: float) -> None:
+        """See `SessionCommands.find_capacity`."""
+        search = Activity("the capacity search", lambda session: run_capacity(session, scenario, thresholds, step_s))
+        self._post(Activities.begin, search)
+
     def put_back(self) -> None:
         """See `SessionCommands.put_back`."""
         self._post(Activities.begin, Activity("resetting the data", changes.put_back, preparing=True))
@@ -191,10 +197,18 @@ class SessionThread:
             Activities.do_at_once, lambda session: changes.override(session, users, duration_s, payload_bytes, rate)
         )
 
-    def vary(self, user_steps: tuple[int, ...], payload_steps: tuple[int, ...], warmup_s: float, repeat: int) -> None:
+    def vary(
+        self,
+        user_steps: tuple[int, ...],
+        payload_steps: tuple[int, ...],
+        warmup_s: float,
+        repeat: int,
+        rate_steps: tuple[int, ...] = (),
+    ) -> None:
         """See `SessionCommands.vary`."""
         self._post(
-            Activities.do_at_once, lambda session: changes.vary(session, user_steps, payload_steps, warmup_s, repeat)
+            Activities.do_at_once,
+            lambda session: changes.vary(session, user_steps, payload_steps, warmup_s, repeat, rate_steps),
         )
 
     def set_routing(self, routing: str | None, keepalive_s: float) -> None:

@@ -33,6 +33,7 @@ from confman_tui.session.events import (
     RunDeferred,
     SampleRecorded,
     SeriesEnded,
+    SeriesStepEnded,
     SweepRefused,
     ThresholdsChanged,
     VerificationEnded,
@@ -201,10 +202,10 @@ class ConfmanApp(
             self.say(late_words(event.scenario, event.keys), "error")
         elif isinstance(event, VerificationEnded) and event.result.missed:
             self.say(f"The acknowledged writes of {event.scenario} were not checked: {event.result.note}", "warning")
-        elif isinstance(event, GeneratorLimitReached):
+        elif isinstance(event, GeneratorLimitReached) and not self.state.searching:
             tip = f". Try {event.bound.advice}" if event.bound.advice else ""
             self.say(f"The generator is the limit, not the cluster: {event.bound.reason}{tip}", "warning")
-        elif isinstance(event, ThresholdsChanged):
+        elif isinstance(event, ThresholdsChanged) and not self.state.searching:
             for threshold in event.broken:
                 self.say(f"{event.scenario}: {failure_words(threshold)}", "warning")
         elif isinstance(event, RunDeferred | DeferredRunDropped):
@@ -217,7 +218,7 @@ class ConfmanApp(
             self.ask_to_seed(event.volume)
         elif isinstance(event, DrillEnded):
             self.action_rounds()
-        elif isinstance(event, SeriesEnded):
+        elif isinstance(event, SeriesEnded) or (isinstance(event, SeriesStepEnded) and not event.series.points):
             self.action_series()
 
     def _refused_words(self, event: SweepRefused) -> str:

@@ -15,6 +15,7 @@ from confman_tui.load.locust_setup import prepare
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.session.target.connection import MakeDemo
 from confman_tui.settings import Resolved, check_keys, themes
+from confman_tui.settings.options.load import TRIAL_S
 from confman_tui.settings.setting import WATCH
 
 if TYPE_CHECKING:
@@ -53,6 +54,8 @@ def run_interactive(resolved: Resolved, make_demo: MakeDemo) -> int:
             drill_fault=settings.fault,
             drill_rounds=settings.rounds,
             workload=settings.workload_scenario,
+            thresholds=settings.thresholds,
+            trial_s=settings.step_s if resolved.origins["step"].rank else TRIAL_S,
             sweep_sizes=settings.entries,
             watches=settings.command == WATCH,
             ends_after_s=settings.watch_s,

@@ -9,6 +9,7 @@ from types import MappingProxyType
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import clock
+from confman_tui.settings.options.load import TRIAL_S
 from confman_tui.settings.scenarios import Scenario
 
 
@@ -34,6 +35,9 @@ class UiOptions:
     """The numbers of entries that the sweep's dialog suggests."""
     workload: Scenario | None = None
     """What ``--workload`` describes."""
+    thresholds: tuple[str, ...] = ()
+    trial_s: float = TRIAL_S
+    """What the dialog of a capacity search suggests."""
     watches: bool = False
     """Whether the cluster is only watched: nothing can be run or done to it."""
     ends_after_s: float | None = None

@@ -128,6 +128,12 @@ class UiState:
         return (*self.queue, *(self.deferred.names if self.deferred is not None else ()))
 
     @property
+    def searching(self) -> bool:
+        """Whether a capacity search is in progress."""
+        found = self.series.capacity if self.series is not None else None
+        return found is not None and found.next_rate is not None
+
+    @property
     def busy(self) -> bool:
         """Whether leaving now would lose something that is running."""
         return self.phase in BUSY

@@ -323,7 +323,9 @@ def cluster(state: UiState, look: Look) -> list[Part]:
     changed = []
     if config.users is not None:
         changed.append("1 user" if config.users == 1 else f"{config.users} users")
-    if config.rate is not None:
+    if config.rate_steps:
+        changed.append(f"{','.join(map(str, config.rate_steps))}/s")
+    elif config.rate is not None:
         changed.append(numbers.asked(config.rate))
     if config.user_steps:
         changed.append(f"{','.join(map(str, config.user_steps))} users")

@@ -163,8 +163,7 @@ def _change(state: UiState, event: Event) -> None:
             state.series = series
             for name in series.scenarios:
                 state.ended.pop(name, None)  # its last step
-            what = f"{', '.join(series.scenarios)} against {series.kind}"
-            note_ended(state, what, headline(series, what))
+            note_ended(state, series.title, headline(series, series.title))
         case LeftoversFound(namespaces):
             state.leftovers = namespaces
         case _:

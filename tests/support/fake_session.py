@@ -58,14 +58,24 @@ class FakeSession:
     def change_rate(self, factor: float) -> None:
         self.calls.append(("change_rate", factor))
 
-    def vary(self, user_steps: tuple[int, ...], payload_steps: tuple[int, ...], warmup_s: float, repeat: int) -> None:
-        self.calls.append(("vary", user_steps, payload_steps, warmup_s, repeat))
+    def vary(
+        self,
+        user_steps: tuple[int, ...],
+        payload_steps: tuple[int, ...],
+        warmup_s: float,
+        repeat: int,
+        rate_steps: tuple[int, ...] = (),
+    ) -> None:
+        self.calls.append(("vary", user_steps, payload_steps, warmup_s, repeat, *rate_steps))
 
     def sweep(self, sizes: tuple[int, ...]) -> None:
         self.calls.append(("sweep", sizes))
 
     def set_routing(self, routing: str | None, keepalive_s: float) -> None:
         self.calls.append(("set_routing", routing, keepalive_s))
+
+    def find_capacity(self, scenario: str, thresholds: Sequence[str], step_s: float) -> None:
+        self.calls.append(("find_capacity", scenario, tuple(thresholds), step_s))
 
     def put_back(self) -> None:
         self.calls.append(("put_back",))

@@ -179,7 +179,9 @@ class ReplaySession:
 
     # -- commands of the screen
 
-    run_scenarios = stop = choose_tier = override = change_rate = vary = set_routing = sweep = put_back = _refuse
+    run_scenarios = stop = choose_tier = override = change_rate = vary = set_routing = sweep = find_capacity = (
+        put_back
+    ) = _refuse
     seed_after_all = remove_leftovers = retry = start_demo = cause_fault = revive = drill = _refuse
 
     def start(self, sink: Sink) -> None:

@@ -20,7 +20,12 @@ def override(
 
 
 def vary(
-    session: Session, user_steps: tuple[int, ...], payload_steps: tuple[int, ...], warmup_s: float, repeat: int
+    session: Session,
+    user_steps: tuple[int, ...],
+    payload_steps: tuple[int, ...],
+    warmup_s: float,
+    repeat: int,
+    rate_steps: tuple[int, ...] = (),
 ) -> None:
     """Set steps, warm-up and repeats of the next runs; see `confman_tui.session.commands.SessionCommands.vary`."""
     settings = session.settings
@@ -28,6 +33,7 @@ def vary(
         session,
         users=None if user_steps else settings.users,
         user_steps=user_steps,
+        rate_steps=rate_steps,
         payload_bytes=payload_steps[0] if payload_steps else settings.payload_bytes,
         payload_steps=payload_steps,
         warmup_s=warmup_s,

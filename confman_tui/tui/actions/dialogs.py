@@ -36,7 +36,9 @@ class DialogActions(BaseApp):
         def on_chosen(wanted: Settings | None) -> None:
             if wanted is not None:
                 self.session.override(wanted.users, wanted.duration_s, wanted.payload_bytes, wanted.rate)
-                self.session.vary(wanted.user_steps, wanted.payload_steps, wanted.warmup_s, wanted.repeat)
+                self.session.vary(
+                    wanted.user_steps, wanted.payload_steps, wanted.warmup_s, wanted.repeat, wanted.rate_steps
+                )
                 self.session.set_routing(wanted.routing, wanted.keepalive_s)
 
         self.push_screen(OverridesDialog(self.state.config), on_chosen)

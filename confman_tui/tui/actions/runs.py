@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from confman_tui.session.events import Phase
 from confman_tui.settings import scenarios
+from confman_tui.settings.options.load import CAPACITY_SCENARIO
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.settings.volume import Volume
 from confman_tui.tui import numbers, updates
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.table import BY_ID, RUN
 from confman_tui.tui.screens.asks import SweepDialog
+from confman_tui.tui.screens.capacity import CapacityChoice, CapacityDialog
 from confman_tui.tui.screens.choice import ChoiceDialog
 from confman_tui.tui.screens.confirm import ConfirmDialog
 
@@ -19,6 +21,8 @@ RATE_STEP = 1.1
 
 class RunActions(BaseApp):
     """Load and cluster."""
+
+    _last_search: CapacityChoice | None = None
 
     def action_run(self, *names: str) -> None:
         """Run these scenarios in turn."""
@@ -55,6 +59,22 @@ class RunActions(BaseApp):
     def action_rate_down(self) -> None:
         """Lower the rate of the open loop that runs."""
         self.session.change_rate(1 / RATE_STEP)
+
+    def action_capacity(self) -> None:
+        """Search for the highest rate that meets a threshold."""
+
+        def on_chosen(choice: CapacityChoice | None) -> None:
+            if choice is not None:
+                self._last_search = choice
+                self.session.find_capacity(*choice)
+                self.window.go_live()
+
+        options, own = self.options, self.options.workload
+        # At a fixed rate, scenarios that differ only in users or think time are the same.
+        distinct = [one for one in (*CATALOGUE, *scenarios.PRESETS) if one.users > 1 and one.name != "write-stress-10u"]
+        offered = distinct if own is None else [*(one for one in distinct if one.name != own.name), own]
+        first = CapacityChoice(own.name if own else CAPACITY_SCENARIO, options.thresholds, options.trial_s)
+        self.push_screen(CapacityDialog(offered, self._last_search or first), on_chosen)
 
     def action_sweep(self) -> None:
         """Measure at several sizes of the data, one after another."""

@@ -127,7 +127,7 @@ def _why_no_load(action: str, state: UiState) -> str | None:
     if state.phase is Phase.OFFLINE:
         again, demo = shown_key("retry", state.keys), shown_key("demo", state.keys)
         return f"There is no cluster; {again} tries again, {demo} starts the demo cluster."
-    if action.startswith(RUN) or action in ("suite", "workload"):
+    if action.startswith(RUN) or action in ("suite", "capacity", "workload"):
         return None  # while something else goes on, they wait for their turn
     if state.phase in (Phase.STARTING, Phase.FINDING):
         return "Still connecting to the cluster."
@@ -157,6 +157,8 @@ def _why_no_drill(state: UiState) -> str | None:
 
 
 def _why_no_rate(state: UiState) -> str | None:
+    if state.searching:
+        return "The capacity search chooses the rate."
     if state.phase not in (Phase.RUNNING, Phase.DRILL) or state.running is None:
         return "No fixed-rate run is in progress; u sets a rate for the next ones."
     if state.rate is None:

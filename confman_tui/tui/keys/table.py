@@ -61,9 +61,10 @@ ACTIONS: tuple[Action, ...] = (
     Action(
         "overrides", "u", "users", "Users, rate, seconds, payload, warm-up and repeats of the next runs", "Load", 11
     ),
+    Action("capacity", "z", "capacity", "Find the highest rate that meets a latency threshold", "Load", 7),
     Action("sweep", "n", "key-count sweep", "Measure reads and writes at increasing key counts", "Load", 16),
     Action("put_back", "b", "reset data", "Remove what runs have written: the data is as seeded", "Load", 17),
-    Action("series", "g", "series graph", "Graphs, knee or slope, and table of the last series or sweep", "Load", 10),
+    Action("series", "g", "series graph", "Graphs and table of the last series, sweep or capacity search", "Load", 10),
     Action("leftovers", "x", "remove leftovers", "Remove the data of an earlier run that did not clean up", "Load", 3),
     Action("drill", "e", "election drill", "Kill the leader under load, several rounds, and measure", "Elections", 5),
     Action("rounds", "v", "drill results", "Rounds, small graphs and verdict of the drill", "Elections", 10),

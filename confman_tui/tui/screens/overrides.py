@@ -37,10 +37,11 @@ class OverridesDialog(AskDialog[Settings]):
     def compose(self) -> ComposeResult:
         present = self._present
         users = ", ".join(map(str, present.user_steps)) or _number(present.users)
+        rate = ", ".join(map(str, present.rate_steps)) or _number(present.rate)
         payload = ", ".join(map(_size, present.payload_steps)) or _size(present.payload_bytes)
         with Box("the next runs", "tab · enter · esc"):
             yield from self.field("users", users, "1, 10, 50: a series", "per scenario")
-            yield from self.field("rate", _number(present.rate), "per second, all users", "closed loop")
+            yield from self.field("rate", rate, "req/s; 100, 200: a series", "closed loop")
             yield from self.field("duration", _number(present.duration_s), "such as 30 or 2m", "per scenario")
             yield from self.field("payload", payload, "10, 1KB, 1MB: a series", "1KB")
             yield from self.field("warmup", _number(present.warmup_s), "seconds, left out", "0")

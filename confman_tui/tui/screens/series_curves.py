@@ -10,10 +10,13 @@ from textual.containers import Container
 from textual.content import Content
 from textual.widgets import Static
 
+from confman_tui.results.formatting import milliseconds
 from confman_tui.results.graphs.of_series import series_graphs
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.series_table import noise_lines, steps_table, stop_words, verdict_of
+from confman_tui.session.events import Phase
 from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.sheet import Sheet, said
 from confman_tui.tui.state import UiState
@@ -24,7 +27,10 @@ from confman_tui.tui.verdict import sentence
 class SeriesDialog(Sheet):
     """Follows a running series; afterwards shows the last one."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("g", "dismiss_dialog", "Close", show=False, id="series")]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("g", "dismiss_dialog", "Close", show=False, id="series"),
+        Binding("s", "stop_search", "Stop", show=False, id="stop"),
+    ]
 
     def __init__(self, state: UiState, renderer: ChartRenderer) -> None:
         super().__init__(renderer)
@@ -37,15 +43,36 @@ class SeriesDialog(Sheet):
             yield Static(id="rest", markup=False)
 
     def stamp(self) -> object:
-        return self._state.series
+        return self._state.series, self._trial_words()
+
+    async def action_stop_search(self) -> None:
+        """Stop a capacity search without closing its curve."""
+        if self._state.searching:
+            await self.app.run_action("stop")
+
+    def _trial_words(self) -> str:
+        """The trial in progress, with its last second; empty if there is none."""
+        state, series = self._state, self._state.series
+        if series is None or (found := series.capacity) is None or found.next_rate is None:
+            return ""
+        row, doing = state.row(series.scenarios[0]), str(state.phase)
+        if state.phase is Phase.RUNNING and row is not None and row.sample is not None:
+            doing = "warming up" if row.sample.warmup else f"p99 now {milliseconds(row.sample.p99_us)} ms"
+        trial = f"trial {len(found.trials) + 1}: {found.next_rate:,} {found.unit}"
+        return f"{trial} · {doing} · {shown_key('stop', state.keys)} stops"
 
     def show(self) -> None:
         series = self._state.series
         if series is None:
             return
-        self.query_one(Box).border_title = Content(clean(f"{', '.join(series.scenarios)} against {series.kind}"))
+        self.query_one(Box).border_title = Content(clean(series.title))
         done, wanted = len(series.points), len(series.wanted)
-        if done < wanted and not series.stopped_early:
+        if (found := series.capacity) is not None and self._state.searching:
+            so_far = f"{found.rps:,} {found.unit} sustained so far" if found.rps else "looking for the highest rate"
+            self.write("verdict", said((f"{so_far} at {found.objective}", "plain"), (self._trial_words(), "warn")))
+        elif found is not None:
+            self.write("verdict", said(sentence(series) if series.points else (found.cut_short, "warn")))
+        elif done < wanted and not series.stopped_early:
             so_far = "; ".join(verdict_of(series))
             self.write("verdict", said((so_far, "plain"), (f"{done} of {wanted} steps done", "warn")))
         else:

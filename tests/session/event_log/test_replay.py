@@ -118,6 +118,7 @@ _ARGUMENTS: dict[str, tuple[Any, ...]] = {
     "override": (1, 2.0),
     "change_rate": (1.1,),
     "set_routing": ("pinned", 1.0),
+    "find_capacity": ("write-10u", (), 1.0),
     "vary": ((), (), 0.0, 1),
     "sweep": ((100,),),
     "cause_fault": (FaultKind.KILL, "http://127.0.0.1:6100"),
