@@ -19,7 +19,7 @@ STEPS = tuple((word, glyph, field) for (field, _, word), glyph in zip(election_w
 """Each step's word, what fills the bar up to it, and its field of `Election`."""
 MOST_BAR = 72
 """Greatest length of a bar: a longer one would not show more."""
-_BACK = "90 %"
+_BACK = STEPS[-1][0]
 _INDENT = "  "
 _MOST_REASONS = 6
 """Lines of the evidence for an election's cause."""

@@ -258,7 +258,7 @@ def generator(frame: Frame, look: Look) -> list[Part]:
     if cpu is not None:
         parts.append(Part(f"cpu {numbers.per_cent(cpu)}", look.dim, 8))
     lag = max(sample.hub_lag_s if sample is not None else frame.state.loop_lag_s, frame.screen_lag_s)
-    parts.append(Part(f"lag {lag * 1000:.1f} ms", look.dim, 9))
+    parts.append(Part(f"loop lag {lag * 1000:.1f} ms", look.dim, 9))
     if sample is not None:
         oldest = f", oldest {numbers.short_seconds(sample.oldest_in_flight_s)}" if sample.in_flight else ""
         parts.append(Part(f"{numbers.count(sample.in_flight)} in flight{oldest}", look.dim, 10))
@@ -276,7 +276,7 @@ def _short_reason(frame: Frame) -> str:
     if sample is None:
         return ""
     if over_limit(sample, frame.state.generator) is Limit.LAG:
-        return f"lag {sample.hub_lag_s * 1000:.0f} ms"
+        return f"loop lag {sample.hub_lag_s * 1000:.0f} ms"
     cpu = _busiest(sample)
     return f"cpu {numbers.per_cent(cpu)}" if cpu > CPU_LIMIT else "no free core"
 
@@ -288,7 +288,7 @@ def watch(state: UiState, look: Look) -> list[Part]:
         return []
     every = numbers.short_interval(mode.pace.polls_every(mode.alert))
     if mode.alert:
-        return [Part(f"polling every {every}", look.warn, 7, "alert", 8)]
+        return [Part(f"polling every {every}", look.warn, 7)]
     return [Part(f"polling every {every}", look.dim, 11)]
 
 
@@ -315,11 +315,11 @@ def cluster(state: UiState, look: Look) -> list[Part]:
         parts.append(Part("insecure: certificates not checked", look.alarm, 4, "insecure"))
     of_ours = "demo cluster, fsync" if config.fsync else "demo cluster"
     of_ours = of_ours if config.demo else _nodes(len(config.nodes))
-    parts.append(Part(of_ours, look.dim, 7))
+    parts.append(Part(of_ours, look.dim, 2, "demo", 7) if config.demo else Part(of_ours, look.dim, 7))
     if state.watched is not None:
         return parts
     keys = f"{numbers.count(config.namespaces * config.keys_per_namespace)} keys"
-    parts.append(Part(f"{config.tier} · {keys} · {numbers.size(config.payload_bytes)}", look.text, 6, config.tier))
+    parts.append(Part(f"tier {config.tier}: {keys} × {numbers.size(config.payload_bytes)}", look.text, 6, keys))
     changed = []
     if config.users is not None:
         changed.append("1 user" if config.users == 1 else f"{config.users} users")

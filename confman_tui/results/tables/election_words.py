@@ -19,10 +19,10 @@ from confman_tui.results.tables.model import NO_TABLE, Table
 
 STEPS = (
     ("lost_s", "leader lost", "leader lost"),
-    ("claim_s", "new leader named", "new one named"),
+    ("claim_s", "new leader named", "new leader seen"),
     ("serving_s", "new leader elected", "elected"),
     ("first_write_s", "first write", "first write"),
-    ("recover90_s", "throughput back at 90 %", "90 %"),
+    ("recover90_s", "throughput back at 90 %", "90 % throughput"),
 )
 """The steps of an election: their fields of `Election`, their words, and those of a narrow place."""
 

@@ -26,6 +26,9 @@ from confman_tui.session.watch.unlisted import UnlistedMembers
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import MONITORING
 
+LONGEST_ELECTION_S = 30.0
+"""Consul takes over 20 s with its default settings."""
+
 
 def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> Session:
     """The session for the command."""
@@ -88,7 +91,8 @@ class WatchSession(Session):
         for the steps of an election that has ended."""
         for seen in self.watched.health.seen:
             finding, word = seen.finding, seen.finding.kind.replace("_", " ")
-            passing = finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY) and not seen.active
+            brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
+            passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
             text = finding.text + ", since cleared" * (not seen.active)
             if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
                 yield ExitReason(EXIT_UNHEALTHY, text, f"{finding.subject} alarm")

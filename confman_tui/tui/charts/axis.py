@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 SPANS: tuple[float, ...] = (15.0, 30.0, 60.0, 120.0, 300.0, 600.0)
 """The window lengths that ``+`` and ``-`` step through, in seconds."""
@@ -150,7 +150,7 @@ class TimeWindow:
         if (run := self._followed) is not None:
             axis = run.axis(now)
             self._followed_s = axis.span / (1 + 2 * MARGIN)
-            return axis
+            return replace(axis, live=False) if self.held else axis
         step = _STEPS[self._span]
         right = math.floor(now / step) * step + step
         if self._end is None:
@@ -193,6 +193,8 @@ class TimeWindow:
                 return
             _, start, stop = self._fitted
             self._unfit(next((span for span in SPANS if span >= stop - start), SPANS[-1]))
+        elif self._followed is not None and fraction < 0:
+            self._span = next((span for span in SPANS if span * (1 + MARGIN) >= self._followed_s), SPANS[-1])
         limit = now if self._held_at is None else min(now, self._held_at)
         step = _STEPS[self._span]
         end = (limit if self._followed is not None else self.axis(now).end) + fraction * self._span

@@ -25,8 +25,6 @@ from confman_tui.tui.history.samples import SecondsBucket
 
 MOST_POINTS = 120
 """Most points per series: more would cost time without showing more."""
-_FULL_TERM_LABELS = 2
-"""With more leader changes in view, their labels are abbreviated."""
 _BUCKETS = (1.0, 2.0, 3.0, 5.0, 10.0, 30.0)
 
 
@@ -116,17 +114,17 @@ class TimePlot:
             (round(max(begin - axis.start, 0.0), 3), round(min(end, axis.end) - axis.start, 3))
             for begin, end in history.warmups(axis.start, axis.end, axis.now)
         ]
-        changes = history.account.roles.changes(axis.start, axis.end)
-        term = "term " if len(changes) <= _FULL_TERM_LABELS else "T"
         spec.marks += [
             Mark(
                 round(change.at - axis.start, 3),
-                "" if change.term is None else f"{term}{change.term}",
+                "" if change.term is None else f"term {change.term}",
                 term_role(change.term),
             )
-            for change in changes
+            for change in history.account.roles.changes(axis.start, axis.end)
         ]
         mark_outages(spec, axis, history, columns)
+        if spec.bands:
+            self.legend += (("▒", "downtime", "band"),)
         keep_apart(spec.marks, columns, axis.span)
         self._name_scenarios(spec, axis, history, columns)
         return spec

@@ -33,7 +33,7 @@ class HeartbeatPlot(TimePlot):
             for place, (node, spans) in enumerate(found.items())
         ]
         # the heartbeats last, so that no flush hides them
-        return self._in_milliseconds([*flushes, Line("good", "heartbeat round", beats)], axis, history, width, height)
+        return self._in_milliseconds([*flushes, Line("good", "heartbeat", beats)], axis, history, width, height)
 
 
 def _levels(spans: Iterable[NodeActivity], field: str, axis: TimeAxis) -> list[Point | None]:

@@ -7,6 +7,7 @@ from itertools import groupby
 
 from confman_tui.results.graphs.model import Axis, Graph, Line, Unit
 from confman_tui.tui.charts.marks import keep_apart
+from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.charts.spec import GraphSpec, Layer, Mark
 from confman_tui.tui.charts.ticks import headroom
 
@@ -16,7 +17,7 @@ LABELS_FROM = 46
 """Least width of a graph that names its series at the right edge."""
 LegendItem = tuple[str, str, str]
 """(glyph, word, role)."""
-_HEAVY = ("p50", "p99", "after", "good")
+_HEAVY = ("p50", "p99", "after", "good", *map(member_role, range(5)))
 """Roles whose lines stand out, also without colour."""
 
 
@@ -76,6 +77,10 @@ def _layers(line: Line, x: Axis, spec: GraphSpec) -> Iterator[Layer]:
             yield Layer("columns", line.role, runs, "│")
         case "dots":
             yield Layer("points", line.role, runs, "•")
+        case "area" if not all(any(ys) for _, ys in runs):
+            # Half a cell of colour would look like some throughput where there was none.
+            yield Layer("area", line.role, [run for run in runs if any(run[1])])
+            yield Layer("line", "dim", [run for run in runs if not any(run[1])], "_")
         case kind:
             yield Layer(kind, line.role, runs, heavy=kind == "line" and line.role in _HEAVY)
             if line.tips:

@@ -26,6 +26,8 @@ class Vital:
     reported: Callable[[ClusterHealth], bool]
     """Whether the system has such values."""
     empty_text: str = "no data in this period"
+    least_top: float = 1.0
+    """The axis goes up to this at least, so that noise stays flat."""
 
 
 VITALS = (
@@ -34,6 +36,7 @@ VITALS = (
         "replication lag · entries",
         lambda health: {member.name: member.lag_entries for member in health.members},
         lambda health: any(member.lag_entries is not None for member in health.members),
+        least_top=20,
     ),
     Vital(
         "WAL fsync p99 · ms",
@@ -79,5 +82,5 @@ class VitalPlot(TimePlot):
         if self._seen_anew(axis):
             self._scale.forget()
         highest = max(point[1] for line in lines for point in line.points if point)
-        top = self._scale.fit(highest, min(max((height - 2) // 2, 2), 6), axis.now)
+        top = self._scale.fit(max(highest, self.vital.least_top), min(max((height - 2) // 2, 2), 6), axis.now)
         return self._frame(lines, Axis(0.0, top), axis, history, (width, height))

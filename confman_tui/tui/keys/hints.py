@@ -25,7 +25,7 @@ def label(action: Action, now: Circumstances) -> str:
     if action.id == "filter":
         return action.label if now.log_shown else "events"
     if action.id == "history" and now.state.last is not None:
-        return "runs, report, compare"
+        return "runs, report, compare" if not now.table_is_a_page else action.label
     if action.id == "graphs" and now.table_is_a_page:
         return "graph/table"
     if action.id == "hold":
@@ -64,6 +64,8 @@ def hints(
             rank = 5 if action.id == "filter" and not now.log_shown else action.rank
             if action.id == "history" and now.state.last is not None:
                 rank = 1  # what comes next after a run
+            elif action.id == "graphs" and now.table_is_a_page:
+                rank = 2
             offered.append(KeyHint(key, label(action, now), rank, action.id, action.help))
         elif ids not in done:
             done.add(ids)

@@ -50,10 +50,9 @@ _WAYS_ON = ("demo", "retry", "stop", "quit")
 def what_can_be_run(state: UiState) -> str:
     """The scenarios, the whole suite and the drill with their keys, one per line, all lines of equal length."""
     lines = [f"{row.scenario.key}  {row.scenario.name:<18}{_what_it_does(row.scenario)}" for row in state.rows.values()]
-    suite, drill, helped = (shown_key(action, state.keys) for action in ("suite", "drill", "help"))
-    lines += ["", f"{suite}  {'all':<18}the default scenarios in turn"]
+    suite, drill = (shown_key(action, state.keys) for action in ("suite", "drill"))
+    lines += [f"{suite}  {'all':<18}the default scenarios in turn"]
     lines += [f"{drill}  {'election drill':<18}kills leaders under load"]
-    lines += [f"{helped}  {'help':<18}all keys and glyphs"]
     width = max(map(len, lines))
     return "\n".join(line.ljust(width) for line in lines)
 
@@ -308,7 +307,19 @@ class Dashboard(ScreenUnderDialogs[None]):
         if self._watches and (health := frame.state.health) is not None:
             self._member_rows = len(health.members)
             self._reported = tuple(one for one in self.vitals if one in self._reported or one.vital.reported(health))
-        shape = (nodes, away, drills, run_is_over, wanted, reads, metrics, self._member_rows, self._reported)
+        self._scenarios = len(frame.state.rows)
+        shape = (
+            nodes,
+            away,
+            drills,
+            run_is_over,
+            wanted,
+            reads,
+            metrics,
+            self._member_rows,
+            self._reported,
+            self._scenarios,
+        )
         if frame.history.streaming != self._streaming:  # show their graph without a key press
             self._streaming, self._chosen, self._shape = frame.history.streaming, 0, None
         if shape != self._shape:

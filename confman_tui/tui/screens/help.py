@@ -22,6 +22,10 @@ from confman_tui.tui.text import wrap
 
 _FIGURES = (
     ("writes go through", "based on acknowledged writes, of the scenario and of a small probe"),
+    ("healthy, degraded", "degraded: a member is down or over a limit; unavailable: no write can succeed"),
+    ("ping", "latency of a node's health check; the bars show the last minute"),
+    ("lag", "entries that the leader has committed and a member has not applied"),
+    ("loop lag", "how late the load generator's event loop runs"),
     ("req/s, p50 … p99", "of the last second while a scenario runs, of the whole run afterwards"),
     ("latency", "from our own recorder, in ms; successful requests only"),
     ("rate", "open loop: requests per second, sent regardless of responses"),

@@ -41,13 +41,13 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
 
 
 def _durations(what: str, found: Durations, rank: int, look: Look) -> Part:
-    """``flush 3.2 ms, slowest ≤ 25``; if it was slow, the slowest one's time instead of the mean."""
+    """``fsync 3.2 ms, max ≤ 25``; if it was slow, the slowest one's time instead of the mean."""
     if found.mean_ms is None:
         return Part("")
     mean, slowest = f"{what} {_number(found.mean_ms)} ms", f"≤ {_number(found.slowest_at_most_ms)}"
     slow = found.slowest_over_ms >= SLOW_MS
     short = f"{what} {slowest} ms" if slow else mean
-    return Part(f"{mean}, slowest {slowest}", look.warn if slow else look.text, rank, short, 5)
+    return Part(f"{mean}, max {slowest}", look.warn if slow else look.text, rank, short, 5)
 
 
 def _number(ms: float) -> str:

@@ -9,8 +9,11 @@ from textual.containers import Grid
 from textual.content import Content
 
 from confman_tui.cluster.elections import FaultKind
+from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.states import FAILED_STATES, STATE_WORDS, NodeState, NodeView
+from confman_tui.results.formatting import short_node
 from confman_tui.settings.fault_kinds import DONE, amount_words
+from confman_tui.settings.values import size_words
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.charts.spark import sparkline
@@ -74,6 +77,9 @@ class NodeCard(Lines):
         if self._title is None or not title.is_same(self._title):
             self._title = title
             self.border_title = title
+            address = short_node(self.node)
+            named = name_of(self.node, frame.state.names) not in address
+            self.border_subtitle = Content.assemble((clean(address, 60) if named else "", look.dim))
         edge = color if loud else ""
         if edge != self._border_color:
             self._border_color = edge
@@ -134,7 +140,7 @@ class NodeCard(Lines):
         right = []
         if view.state not in FAILED_STATES:
             right = [Part(_cpu(frame, self.node), look.dim, 5)]
-            right.append(Part(_latency(view).removeprefix("health "), look.text, 4))
+            right.append(Part(_latency(view), look.text, 4))
             right.append(Part(sparkline(tuple(frame.history.health(self.node)), 10), look.state(view.state), 6))
         return line(width, parts, right)
 
@@ -170,13 +176,36 @@ def _facts(frame: Frame, view: NodeView, look: Look) -> list[Part]:
     parts.append(term)
     if view.state is NodeState.FOLLOWER_OF_DEAD and view.names_leader:
         parts.append(Part(f"names {name_of(view.names_leader, frame.state.names)}", look.state(view.state), 1))
+    parts += _vitals(frame, view.node, look)
     if view.since is not None:
         parts.append(Part(f"since {numbers.time_of_day(view.since, 0)}", look.dim, 3))
     return parts
 
 
+def _vitals(frame: Frame, node: str, look: Look) -> list[Part]:
+    """Alarms, replication lag and database size, where they are reported. One with a finding is dropped last."""
+    health = frame.state.health
+    if health is None or (member := health.member(node)) is None:
+        return []
+    problems = {finding.kind for finding in health.findings if finding.subject == member.name}
+    texts = {
+        Problem.LAG: "" if member.lag_entries is None else f"lag {member.lag_entries:,}",
+        Problem.QUOTA: "" if member.db_bytes is None else f"db {size_words(member.db_bytes)}",
+        Problem.SLOW_FSYNC: "slow fsync" if Problem.SLOW_FSYNC in problems else "",
+    }
+    if Problem.QUOTA in problems:
+        texts[Problem.QUOTA] = f"db {member.quota_share:.0%} full"
+    return [
+        *(Part(alarm, f"bold {look.alarm}") for alarm in member.alarms or ()),
+        *(
+            Part(f"▲ {text}", look.warn) if kind in problems else Part(text, look.text, 3)
+            for kind, text in texts.items()
+        ),
+    ]
+
+
 def _latency(view: NodeView) -> str:
-    return f"health {view.latency_s * 1000:.1f} ms" if view.latency_s is not None else "health —"
+    return f"ping {view.latency_s * 1000:.1f} ms" if view.latency_s is not None else "ping —"
 
 
 def _cpu(frame: Frame, node: str) -> str:

@@ -60,4 +60,4 @@ def _blocked(health: ClusterHealth, look: Look) -> Part | None:
     if health.state is not Health.UNAVAILABLE or health.findings[0].kind is not Problem.ALARM:
         return None
     alarms = ", ".join(health.alarms)
-    return Part(f" ✕ WRITES BLOCKED: {alarms} alarm ", look.pill(look.alarm), 0, f" ✕ {alarms} ", 4)
+    return Part(f" ✕ WRITES BLOCKED: {alarms} alarm ", look.pill(look.alarm), 0, f" ✕ {alarms} ", 0)

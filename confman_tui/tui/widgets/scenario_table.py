@@ -18,6 +18,7 @@ from confman_tui.tui.colours import Look
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.rows import Row, RowStatus
+from confman_tui.tui.text import fit
 from confman_tui.tui.verdict import style
 from confman_tui.tui.widgets.change import change_of, change_style
 from confman_tui.tui.widgets.lines import Lines
@@ -194,7 +195,7 @@ class ScenarioTable(Lines, can_focus=True):
         rows, room = len(lines) - 1, max(height - 1, 1)
         self._top = max(0, self.cursor - room + 1, min(self._top, self.cursor, rows - room))
         title = "scenarios · latency in ms"
-        title += f" · {self._top + 1}–{self._top + room} of {rows}, ↑ ↓ scroll" if rows > room else ""
+        title += f" · {self._top + 1}–{self._top + room} of {rows} ↑ ↓" if rows > room else ""
         if title != self.border_title:
             self.border_title = title
         self._places = self._places[self._top :]
@@ -213,7 +214,7 @@ class ScenarioTable(Lines, can_focus=True):
     ) -> Content:
         fields = row_fields(frame, row)
         running = row.status is RowStatus.RUNNING
-        name = f"{('▲ ' if row.limit else '▸ ') if running else '  '}{row.scenario.name}"
+        name = f"{('▲ ' if row.limit else '▸ ') if running else '  '}{fit(row.scenario.name, COLUMNS[0].width - 2)}"
         fields["scenario"] = name
         values = (
             f"{CURSOR if at_cursor else ' '}{row.scenario.key}",

@@ -10,12 +10,13 @@ from textual.binding import Binding, BindingType
 from textual.geometry import Size
 from textual.message import Message
 
-from confman_tui.cluster.states import STATE_WORDS
+from confman_tui.cluster.states import STATE_WORDS, NodeState
 from confman_tui.results.account import outage_cause
+from confman_tui.settings.fault_kinds import HURTING
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, clock_words
 from confman_tui.tui.charts.grid import Grid
 from confman_tui.tui.charts.lanes import Lanes, label_width
-from confman_tui.tui.charts.palette import FAULT_GLYPH, STATE_GLYPHS, term_role
+from confman_tui.tui.charts.palette import FAULT_GLYPH, LANE_GLYPHS, MENDED_GLYPH, STATE_GLYPHS, term_role
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.moments import Moment
 from confman_tui.tui.node_names import display_names, name_of
@@ -193,7 +194,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         self.paint(rows)
         room = self.outer_size.width - 6
         if cursor is None:
-            subtitle = _fitting(self._summary(axis, history), room)
+            subtitle = _fitting([*self._summary(axis, history), *_legend(axis, history)], room)
         else:
             subtitle = _fitting(self._moment(history.moment(grid.middle(cursor), axis.now)), room)
         self.set_borders([(f"cluster · {self._window.title}", "")], subtitle)
@@ -230,6 +231,20 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             if node != moment.leader:
                 parts.append((f"{STATE_GLYPHS[state]} {name_of(node, self._names)} {STATE_WORDS[state]}", ""))
         return parts if len(parts) > 1 else [*parts, ("nothing known", "dim")]
+
+
+def _legend(axis: TimeAxis, history: History) -> list[TitlePart]:
+    """What the glyphs in view mean."""
+    account = history.account
+    seen = {state for node in history.nodes for *_, (state, _) in account.roles.states(node, axis.start, axis.end)}
+    usual = (NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED)
+    states = [state for state in dict.fromkeys((*usual, *NodeState)) if state in seen - {NodeState.UNKNOWN}]
+    words = [f"{LANE_GLYPHS[state]} {STATE_WORDS[state]}" for state in states]
+    words += dict.fromkeys(
+        f"{FAULT_GLYPH} fault" if fault.kind in HURTING else f"{MENDED_GLYPH} fault undone"
+        for fault in account.faults_between(axis.start, axis.end)
+    )
+    return [(word, "dim") for word in words]
 
 
 def _fitting(parts: list[TitlePart], room: int) -> list[TitlePart]:
