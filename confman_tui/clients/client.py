@@ -51,6 +51,7 @@ from confman_tui.systems.interface import (
     System,
 )
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
+from confman_tui.systems.replicas import ForwardsReads
 from confman_tui.systems.vitals import Vitals
 
 _CLAIMS: Final = tuple(map(owner_namespace, TIERS))
@@ -187,7 +188,9 @@ class ConfmanClient:
         """
         return await self._kept(node, self.system.entries(namespace), first)
 
-    async def each_entry(self, node: str, namespace: str, *, values: bool = True) -> AsyncGenerator[Entry, None]:
+    async def each_entry(
+        self, node: str, namespace: str, *, values: bool = True, local: bool = False
+    ) -> AsyncGenerator[Entry, None]:
         """All entries of a namespace as they come, without keeping them: for namespaces of any size.
 
         It counts as one of the ``concurrency`` requests until it is exhausted or closed.
@@ -196,12 +199,18 @@ class ConfmanClient:
             node: to ask.
             namespace: whose entries.
             values: whether their values are needed.
+            local: whether a follower must serve it from its own data, however stale.
         """
-        async with aclosing(self._each(node, self.system.entries(namespace, values=values), bounds.LIST_BYTES)) as all_:
+        listing = self.system.entries(namespace, values=values)
+        if local and isinstance(self.system, ForwardsReads):
+            listing = self.system.local_entries(namespace)
+        async with aclosing(self._each(node, listing, bounds.LIST_BYTES)) as all_:
             async for entry in all_:
                 yield entry
 
-    async def get_entry(self, node: str, namespace: str, key: str, value_bytes: int = MAX_PAYLOAD) -> Entry | None:
+    async def get_entry(
+        self, node: str, namespace: str, key: str, value_bytes: int = MAX_PAYLOAD, *, local: bool = False
+    ) -> Entry | None:
         """One entry, or None when there is none.
 
         Args:
@@ -209,8 +218,11 @@ class ConfmanClient:
             namespace: of the entry.
             key: of the entry.
             value_bytes: the most that its value may have.
+            local: see `each_entry`.
         """
         read = self.system.read(namespace, key, consistency=self._consistency)
+        if local and isinstance(self.system, ForwardsReads):
+            read = self.system.local_read(namespace, key)
         answer = await self._ask(node, read.request, missing_ok=True, limit=bounds.entry_bytes(value_bytes))
         if answer.outcome.meaning is Meaning.MISSING:
             return None

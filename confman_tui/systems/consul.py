@@ -39,6 +39,7 @@ from confman_tui.systems.interface import (
 )
 from confman_tui.systems.json_list import ListParser
 from confman_tui.systems.members import Member, MemberList
+from confman_tui.systems.vitals import Vitals
 
 _T = TypeVar("_T")
 
@@ -111,6 +112,7 @@ class Consul:
         limits=consul_health.LIMITS,
     )
     status_request = Request("GET", "/v1/agent/self")
+    progress_request = Request("GET", "/v1/agent/self")
     members_request = _SERVERS
     members_rejoin = True
     liveness_request = Request("GET", "/v1/operator/autopilot/health")
@@ -269,7 +271,7 @@ class Consul:
         """Whether the body of a 200 confirms a `delete`."""
         return body.strip() == _TRUE
 
-    def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
+    def entries(self, namespace: str, *, values: bool = True, consistency: str = _CONSISTENT) -> Listing[Entry]:
         """See `System`."""
         before = f"{namespace}/"
 
@@ -279,7 +281,19 @@ class Consul:
                 raise ValueError("a key that was not asked for")
             return Entry(namespace, key[len(before) :], text_of(item["Value"] or "") if values else "")
 
-        return _List(before, "recurse" if values else "keys", entry)
+        return _List(before, "recurse" if values else "keys", entry, consistency)
+
+    def local_entries(self, namespace: str) -> Listing[Entry]:
+        """See `ForwardsReads`."""
+        return self.entries(namespace, consistency="stale")
+
+    def local_read(self, namespace: str, key: str) -> _Read:
+        """See `ForwardsReads`."""
+        return self.read(namespace, key, consistency="stale")
+
+    def progress(self, body: bytes) -> Vitals:
+        """See `ForwardsReads`."""
+        return consul_health.vitals_of("", json.loads(body)["Stats"].get("raft", {}))
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
         """See `System`."""
@@ -410,11 +424,13 @@ class _Read:
 
 
 class _List(Generic[_T]):
-    """All keys with a beginning, in one answer. Asks the leader to make sure that it leads."""
+    """All keys with a beginning, in one answer. By default the leader first makes sure that it leads."""
 
-    def __init__(self, beginning: str, how: str, make: Callable[[Any], _T | None]) -> None:
+    def __init__(
+        self, beginning: str, how: str, make: Callable[[Any], _T | None], consistency: str = _CONSISTENT
+    ) -> None:
         """``make`` returns None for what does not count."""
-        self.request: Request | None = Request("GET", f"{_path(beginning)}?{how}&{_CONSISTENT}")
+        self.request: Request | None = Request("GET", f"{_path(beginning)}?{how}&{consistency}")
         self._make = make
         self._parser = ListParser()
 

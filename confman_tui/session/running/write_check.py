@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.finding import durability_finding
+from confman_tui.checks.durability.replicas import ReplicaReader
 from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import StoppedError
@@ -31,10 +32,13 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     standing = _Standing(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
     wanted = settings.verify.mode != "off" and log.count()
     absent = await _wait_for_all_caught_up(session, standing, f"{log.count()} writes") if wanted else ()
+    reader = ReplicaReader(cluster.client)
+    nodes = [node for node in cluster.monitor.view.readable if node not in {one.node for one in absent}]
+    absent += await reader.catch_up(nodes, settings.wait_s, session.stop_verifying) if wanted else ()
     verification = await verify(
-        cluster.client,
+        reader,
         log,
-        [node for node in cluster.monitor.view.readable if node not in {one.node for one in absent}],
+        [node for node in nodes if node not in {one.node for one in absent}],
         mode=settings.verify.mode,
         sample=settings.verify.sample,
         payload_bytes=run.plan.payload_bytes,

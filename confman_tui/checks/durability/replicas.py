@@ -1,0 +1,70 @@
+"""Reads each member's own data where followers would otherwise forward the read-back to the leader (Consul)."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, Awaitable, Sequence
+from contextlib import suppress
+
+from confman_tui.clients import bounds
+from confman_tui.clients.api import Entry
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.clients.stopping import unless_stopped
+from confman_tui.core.errors import ClusterError
+from confman_tui.history.write_verdict import UnreadNode
+from confman_tui.systems.replicas import ForwardsReads
+from confman_tui.systems.vitals import Vitals
+
+_POLL_S = 0.1
+_LEAST_WAIT_S = 2.0
+
+
+class ReplicaReader:
+    """A `Reader`. A local read does not wait for the node to catch up, so `catch_up` comes first."""
+
+    def __init__(self, client: ConfmanClient) -> None:
+        self._client = client
+        self._local: set[str] = set()
+
+    async def catch_up(self, nodes: Sequence[str], wait_s: float, stop: asyncio.Event) -> tuple[UnreadNode, ...]:
+        """Wait until the nodes have applied all that is committed now; returns those that have not."""
+        system = self._client.system
+        if not isinstance(system, ForwardsReads):
+            return ()
+        behind = dict.fromkeys(nodes, "its applied index is unknown")
+        with suppress(TimeoutError, StoppedError):
+            await asyncio.wait_for(unless_stopped(self._follow(system, behind), stop), max(wait_s, _LEAST_WAIT_S))
+        return tuple(UnreadNode(node, why) for node, why in behind.items())
+
+    async def _follow(self, system: ForwardsReads, behind: dict[str, str]) -> None:
+        committed = 0
+        while behind:
+            reports = await asyncio.gather(*(self._progress(system, node) for node in behind))
+            known = {node: report for node, report in zip(behind, reports, strict=True) if report is not None}
+            committed = committed or max((report.commit_index or 0 for report in known.values()), default=0)
+            for node, report in known.items():
+                if report.applied_index is None:  # a client agent has no data, and is read through the leader
+                    del behind[node]
+                elif report.applied_index >= committed:
+                    del behind[node]
+                    self._local.add(node)
+                else:
+                    behind[node] = f"{committed - report.applied_index:,} log entries behind"
+            await asyncio.sleep(_POLL_S if behind else 0)
+
+    async def _progress(self, system: ForwardsReads, node: str) -> Vitals | None:
+        try:
+            return system.progress(
+                (await self._client.invoke(node, system.progress_request, bounds.KEPT_LIST_BYTES)).body
+            )
+        except (ClusterError, ValueError, KeyError, TypeError, AttributeError):
+            return None
+
+    def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]:
+        """See `Reader`."""
+        return self._client.each_entry(node, namespace, local=node in self._local)
+
+    def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[Entry | None]:
+        """See `Reader`."""
+        return self._client.get_entry(node, namespace, key, value_bytes, local=node in self._local)

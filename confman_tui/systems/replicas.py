@@ -1,0 +1,24 @@
+"""An optional ability of a `System`: reading one member's own copy of the data."""
+
+from __future__ import annotations
+
+from typing import Protocol, runtime_checkable
+
+from confman_tui.systems.interface import Entry, Listing, Read, Request
+from confman_tui.systems.vitals import Vitals
+
+
+@runtime_checkable
+class ForwardsReads(Protocol):
+    """A system whose followers forward ordinary reads to the leader, so that these say nothing about their own data."""
+
+    progress_request: Request
+
+    def progress(self, body: bytes) -> Vitals:
+        """The node's commit and applied index; None if it has no Raft log. Raises ValueError, KeyError or TypeError."""
+
+    def local_read(self, namespace: str, key: str) -> Read:
+        """As `System.read`, served by the node itself."""
+
+    def local_entries(self, namespace: str) -> Listing[Entry]:
+        """As `System.entries`, served by the node itself."""
