@@ -74,6 +74,8 @@ class FaultCycle:
     undo_applied: bool = False
     returned_early_at: float | None = None
     """When the node responded again before we undid the fault."""
+    missed_index: int = 0
+    """The last log entry that was committed while the node was away; 0 if the system reports none."""
     caught_up_at: float | None = None
     recovered_at: float | None = None
     """When it had caught up and, if it was a voter, voted again."""

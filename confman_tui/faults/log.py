@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from confman_tui.cluster.attribution import SLACK_S
 from confman_tui.cluster.elections import Fault
-from confman_tui.cluster.states import ClusterView
+from confman_tui.cluster.states import ClusterView, Poll
 from confman_tui.faults.lifecycle import Change, FaultCycle, Limits
 from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, LINKS, ONE_WAY, UNDONE_BY, WORSE_LINKS, FaultKind
 
@@ -33,6 +33,9 @@ class FaultLog:
         self._links_in_process = links_in_process
         self._watched: list[FaultCycle] = []
         self._changes: deque[tuple[FaultCycle, Change]] = deque()
+        self._commit_index = 0
+        """The leader's latest."""
+        self._applied_index: dict[str, int] = {}
         self._blamed: set[FaultCycle] = set()
 
     def record(self, request: Fault, problem: str = "") -> None:
@@ -51,6 +54,15 @@ class FaultLog:
             self.cycles.append(FaultCycle(request, self._limits, self.view.leader == node, votes))
             self._watched = [*(one for one in self._watched if one.open or one.node != node), self.cycles[-1]]
 
+    def polled(self, poll: Poll) -> None:
+        """Note how far the node's log is, on systems that report it."""
+        if (vitals := poll.vitals) is None:
+            return
+        if vitals.applied_index is not None:
+            self._applied_index[poll.node] = vitals.applied_index
+        if poll.node == self.view.write_endpoint:
+            self._commit_index = vitals.commit_index or 0
+
     def observe(self, view: ClusterView) -> None:
         """Advance all life cycles by the view after a poll."""
         self.view = view
@@ -60,7 +72,10 @@ class FaultLog:
         for cycle in self._watched:
             leaderless = bool(held) and view.leader is None and cycle.node in view.answering
             cycle.blocked = cycle.ended_at is not None and (cycle.node in held or leaderless)
-            self._changes.extend((cycle, change) for change in cycle.observe(view))
+            if cycle.ended_at is None or cycle.node not in view.answering:
+                cycle.missed_index = self._commit_index
+            lagging = self._applied_index.get(cycle.node, cycle.missed_index) < cycle.missed_index
+            self._changes.extend((cycle, change) for change in cycle.observe(view, lagging))
         self._watched = [cycle for cycle in self._watched if cycle.watched(view.at)]
 
     def take_changes(self) -> Iterator[tuple[FaultCycle, Change]]:

@@ -96,11 +96,11 @@ class FaultTracker:
 
     def _requested(self, request: Fault) -> None:
         self._report_changes()
-        if request.command is not None:
-            self._notice(f"{request.kind} {self.injector.name(request.node)}: running {request.command.line}")
         if request.command is None:
             self._happened(request)
-        elif any(cycle.undo is request for cycle in self.log.open()):
+            return
+        self._notice(f"{request.kind} {self.injector.name(request.node)}: running {request.command.line}")
+        if any(cycle.undo is request for cycle in self.log.open()):
             self._measure(request)
 
     def _happened(self, fault: Fault) -> None:

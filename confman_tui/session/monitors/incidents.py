@@ -79,6 +79,7 @@ class IncidentTracker:
 
     def on_poll(self, poll: Poll) -> None:
         """A poll ended, and all its changes were reported."""
+        self.tracker.log.polled(poll)
         self._meter.polled(poll)
         self._returns.polled(poll, self._monitor.view)
         if self.availability is not None:

@@ -217,6 +217,12 @@ class _Rounds:
         if cycle.recovered_at is not None and not cycle.undo_problem:
             left_s = max(COST_LIMIT_S, ended.at + limit_s - host.now()) if cycle.was_voter else 0.0
             await self._wait(lambda: (back := host.return_of(ended)) is not None and back.over, left_s)
+            back = host.return_of(ended)
+            # Without log indexes, only a read shows that the member has caught up.
+            unproven = not cycle.missed_index and back is not None and back.caught_up_s is None and not back.over
+            if self._plan.members and cycle.was_voter and unproven and not host.stopping:
+                cycle.recovered_at = None
+                cycle.overdue = f"still without the latest writes after {host.now() - ended.at:.0f} s"
         return host.return_of(ended)
 
     def _result(self, number: int, cycle: FaultCycle, resumed: bool, back: NodeReturn | None) -> DrillRound:
