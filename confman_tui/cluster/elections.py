@@ -136,6 +136,9 @@ class Election:
     """What speaks for the cause, in words."""
     transfer: bool = False
     """Whether the old leader handed over, whoever caused that."""
+    client_stall_s: float | None = None
+    stalled_users: int = 0
+    """See `confman_tui.checks.client_stall`."""
 
     @property
     def stalled(self) -> bool:

@@ -78,6 +78,8 @@ class ElectionMeasured:
     """Only the evidence for its cause is new."""
     freed: bool = False
     """Only the writes that were stuck are new (`Election.stuck_writes`)."""
+    stall_ended: bool = False
+    """Only its client stall is new."""
 
 
 @dataclass(frozen=True, slots=True)

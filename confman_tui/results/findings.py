@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from confman_tui.checks.client_stall import stall_finding
 from confman_tui.checks.downtime import downtime_finding
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import reads_finding
@@ -40,6 +41,8 @@ def _derived(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
     if any(run.outages or (run.watch and run.outcome.writes_ok) for run in scenarios):
         yield downtime_finding([outage.seconds for run in scenarios for outage in run.outages])
+    if stalls := [run.stall for run in runs if run.stall]:
+        yield stall_finding(max(stalls))
 
 
 def _strict(run: ScenarioResult | DrillEnded) -> bool:

@@ -49,14 +49,20 @@ def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
             if ended.outcome.failures:
                 yield f"{ended.outcome.failures:,} of {ended.outcome.requests:,} requests failed"
             yield from _unrest(ended)
+            yield from _stall([ended])
             yield from _kept(ended.verification)
         case DrillEnded():
             yield from summary_of(ended.rounds)
+            yield from [str(ended.stall)] if ended.stall else []
             if ended.rolling or ended.failures:
                 yield f"{ended.failures:,} of {ended.requests:,} requests failed"
             yield from _kept(ended.verification)
         case Series():
             yield from shape_of(ended)
+            results = [result for point in ended.points for result in point.results]
+            if outages := [outage.seconds for result in results for outage in result.outages]:
+                yield f"write downtime max {seconds(max(outages))}"
+            yield from _stall(results)
             yield from _kept(added_verdicts(one.verification for point in ended.points for one in point.results))
 
 
@@ -75,6 +81,13 @@ def _cause(election: Election) -> str:
     if fault is not None:
         return f"{DONE[fault.kind]} {_BY.get(fault.by, f'by {fault.by}')}"
     return "" if election.cause in (None, ElectionCause.UNKNOWN) else str(election.cause.words)
+
+
+def _stall(results: list[ScenarioResult]) -> Iterator[str]:
+    if stalls := [result.stall for result in results if result.stall]:
+        if any(result.outcome.writes_ok for result in results) and not any(result.outages for result in results):
+            yield "no write downtime"
+        yield str(max(stalls))
 
 
 def _kept(verification: Verification | None) -> Iterator[str]:

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Literal
 
+from confman_tui.checks.client_stall import ClientStall, worst_stall
 from confman_tui.checks.reads.availability import NodeAvailability
 from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.clients.metrics.activity import NodeActivity
@@ -21,7 +22,7 @@ from confman_tui.load.run_model import RunOutcome
 from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.capacity import Capacity
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads
+from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads, Routing
 
 Measure = Literal["rps", "p50_us", "p95_us", "p99_us", "max_us"]
 """The figures whose spread between repeated runs is computed, by their names in files."""
@@ -74,6 +75,9 @@ class Repetition:
     max_us: int | None
     stopped_early: bool
     """Whether it was stopped early, in which case it does not count for the spreads."""
+    client_stall_s: float | None = None
+    stalled_users: int = 0
+    """See `confman_tui.checks.client_stall`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -311,6 +315,12 @@ class ScenarioResult:
     """What the checks found. Front ends use `confman_tui.results.findings.findings_of`, which completes them."""
     workload: str = ""
     """`Workload.description` of its workload file or preset."""
+    routing: Routing = Routing.HEALTHY
+
+    @property
+    def stall(self) -> ClientStall | None:
+        """The client stall; of repeated runs the worst."""
+        return worst_stall((self.outcome, *self.repeats))
 
     @property
     def of_scenario(self) -> str:
@@ -354,6 +364,9 @@ class DrillRound:
     """Whether it is a round of a rolling restart."""
     downtime: tuple[float, float] | None = None
     """Of a rolling restart: all write downtime in the round and its uncertainty, in seconds."""
+    client_stall_s: float | None = None
+    stalled_users: int = 0
+    """See `confman_tui.checks.client_stall`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -377,6 +390,14 @@ class DrillEnded:
     requests: int = 0
     failures: int = 0
     """Of its load."""
+    client_stall_s: float | None = None
+    stalled_users: int = 0
+    """Of its whole load, also between the rounds."""
+
+    @property
+    def stall(self) -> ClientStall | None:
+        """The worst client stall."""
+        return worst_stall((self, *self.rounds))
 
     @property
     def rolling(self) -> bool:

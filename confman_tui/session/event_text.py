@@ -10,6 +10,7 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from enum import StrEnum
 
+from confman_tui.checks.client_stall import worst_stall
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import reads_finding, stale_words
 from confman_tui.cluster.elections import Election, ElectionCause
@@ -116,6 +117,9 @@ def line_of(event: Event, name: Name, known: Collection[float], now: float) -> E
             text = f"writes resumed after {formatting.short_seconds(window.seconds or 0.0)} of downtime"
             text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
             return EventLine(window.end, "↻", text, Topic.CLUSTER, Level.WARNING)
+        case ElectionMeasured(election, stall_ended=True):
+            level = Level.WARNING if election.stalled_users else Level.INFO
+            return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)
         case ElectionMeasured(election, freed=True):
             return EventLine(now, "…", stuck_words(election, name), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured(election, explained=True):
@@ -299,6 +303,7 @@ def _round(ended: DrillRound, name: Name, now: float) -> EventLine:
     text = (
         f"{head}: {formatting.short_seconds(gap)} write downtime" if gap is not None else f"{head}: no write downtime"
     )
+    text += f", {stall}" if (stall := worst_stall([ended])) else ""
     return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if ended.no_return else Level.INFO)
 
 

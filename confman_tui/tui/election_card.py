@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from textual.content import Content
 
+from confman_tui.checks.client_stall import worst_stall
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.results.account import stuck_words
 from confman_tui.results.tables import election_words
@@ -124,7 +125,11 @@ def outcome(election: Election, names: Mapping[str, str], *, ongoing: bool = Fal
 
 
 def gap_words(election: Election) -> str:
-    """How long writes were impossible; empty where no write was tried."""
+    """Write downtime and client stall, as far as they were measured."""
+    return ", ".join(str(part) for part in (_downtime_words(election), worst_stall([election])) if part)
+
+
+def _downtime_words(election: Election) -> str:
     gap = election.without_writes_s
     if gap is not None:
         return f"{numbers.short_seconds(gap)} write downtime"
@@ -169,7 +174,7 @@ def card(
         now: for an election that goes on.
     """
     ongoing = now is not None
-    gap = gap_words(election)
+    gap = _downtime_words(election)
     if now is not None and election.first_write_s is None:
         gap = f"for {numbers.short_seconds(now - election.origin)}"
     before = head or Content("")
@@ -184,6 +189,8 @@ def card(
     room = width - len(_INDENT)
     below = [bar(election, min(room, MOST_BAR), look, now=now)]
     below += step_words(election, room, look, ongoing=ongoing, last=(gap, loud))
+    if stall := worst_stall([election]):
+        below.append(Content.assemble((fit(str(stall), room), f"bold {look.alarm if stall.users else look.text}")))
     below += [Content.assemble((part, look.dim)) for part in wrap(clean(_why(election, names)), room, _MOST_REASONS)]
     return [*lines, *(Content(_INDENT) + line for line in below)]
 

@@ -15,7 +15,7 @@ STOPPED = "■"
 _MARKS = {State.PASSED: "✓", State.FAILED: "✗", State.MARKED: "▲", State.NOT_JUDGED: "▲"}
 _MORE = re.compile(r" \(.*\)| of [\d,]+ (acknowledged writes|requests)")
 """What a narrow line leaves out of a figure."""
-_LAST_TO_GO = ("lost", "req/s", "p99", "write downtime", "election")
+_LAST_TO_GO = ("lost", "req/s", "p99", "client stall", "write downtime", "election")
 """The figures that matter most, by a word in them."""
 
 

@@ -164,6 +164,9 @@ class SimulatedHost:
         self.unready_until[node] = self.clock + self.not_ready.get(node, 0.0)
         self.down.pop(node, None)
 
+    async def stall_since(self, began: float, *, wait: bool) -> None:
+        """The simulation has no users."""
+
     def round_ended(self, round_: DrillRound) -> None:
         self.rounds.append(round_)
 

@@ -51,6 +51,8 @@ _MUST_AGREE: dict[str, _Property] = {
     "kind of payload": lambda run: run.payload_kind,
     "--reads": lambda run: run.reads,
     "--writes": lambda run: run.writes,
+    "--routing": lambda run: run.routing,
+    "--keepalive": lambda run: None if run.keepalive_s is None else f"{run.keepalive_s:g} s",
     "--faults": lambda run: run.faults or "none",
     "watch": lambda run: pace_words(one.poll_s, one.alert_s, one.probe_s) if (one := run.watch) else None,
     "cluster": _cluster,

@@ -68,7 +68,8 @@ ELECTIONS = tuple(
     )
     for name, words in _STEPS.items()
 )
-METRICS = (CAPACITY, THROUGHPUT, *OF_ALL, *OF_READS, *OF_WRITES, FAILED, *ELECTIONS)
+STALL = Metric("client_stall_s", "client stall", Unit.SECONDS, LEAST_OF_TAIL, weight=LESSER)
+METRICS = (CAPACITY, THROUGHPUT, *OF_ALL, *OF_READS, *OF_WRITES, FAILED, *ELECTIONS, STALL)
 """All metrics in the order of display."""
 
 Figures = Mapping[str, float | None]
@@ -94,6 +95,7 @@ def run_sample(result: ScenarioResult) -> Sample:
     elections = [one for one in result.elections if outcome.started - result.warmup_s <= one.origin <= outcome.ended]
     figures = {
         "rps": outcome.rps,
+        STALL.name: outcome.client_stall_s,
         "failed": _share(outcome.failures, outcome.requests),
         **_of_all(outcome),
         **_of_kinds(outcome),
@@ -113,6 +115,7 @@ def _repetition_sample(result: ScenarioResult, run: Repetition) -> Sample:
     first, last = run.started - result.warmup_s, run.started + run.duration_s
     figures: dict[str, float | None] = {
         "rps": run.rps,
+        STALL.name: run.client_stall_s,
         "failed": _share(run.failures, run.requests),
         "p50_us": run.p50_us,
         "max_us": run.max_us,

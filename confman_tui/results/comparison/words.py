@@ -10,7 +10,7 @@ from confman_tui.results.formatting import milliseconds, one_line, sensible
 
 UNIT_WORDS = {Unit.PER_SECOND: "req/s", Unit.MICROSECONDS: "ms", Unit.SECONDS: "s", Unit.SHARE: "%"}
 """The units in which figures are shown."""
-_LEADING = ("throughput", "p50", "p99", "write downtime")
+_LEADING = ("throughput", "p50", "p99", "write downtime", "client stall")
 """The metrics whose changes are said where there is no verdict."""
 ABOUT = (
     "throughput: difference of means, with Welch's interval; other metrics: Hodges-Lehmann shift of medians, with the "

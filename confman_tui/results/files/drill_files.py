@@ -28,7 +28,7 @@ _COLUMNS = (
     *("round", "fault", "node", "judged", "reason", "detect_s", "claim_s", "elect_s", "agree_s", "first_write_s"),
     *("without_writes_s", "uncertainty_s", "recover90_s", "writes_missed", "term_before", "term_after", "new_leader"),
     *("return_s", "no_return", *(f"back_{name}" for name in BACK_STEPS)),
-    *("was_leader", "transfer", "votes_s"),
+    *("was_leader", "transfer", "votes_s", "client_stall_s", "stalled_users"),
 )
 
 
@@ -46,6 +46,7 @@ def _round_document(round_: DrillRound) -> dict[str, Any]:
         "term_before": election.term_before if election is not None else None,
         "term_after": election.term_after if election is not None else None,
         "new_leader": election.new_leader if election is not None else None,
+        "stalled_users": round_.stalled_users,
         "no_return": round_.no_return,
         "was_leader": round_.was_leader,
         "transfer": election is not None and election.transfer,
@@ -66,6 +67,8 @@ def drill_document(
         "rolling_restart": _rolling_document(ended) if ended.rolling else None,
         "requests": ended.requests,
         "failures": ended.failures,
+        "client_stall_s": ended.client_stall_s,
+        "stalled_users": ended.stalled_users,
         "spread": distributions(ended.rounds),
         "verification": verification_document(ended.verification),
         "reads_verdict": reads_document(ended.reads_verdict),
@@ -130,6 +133,8 @@ def read_drill(path: Path) -> DrillEnded:
             "failures": document.get("failures", 0),
             "verification": verification_fields(verdict) if verdict is not None else None,
             "verdict": document["verdict"],
+            "client_stall_s": document.get("client_stall_s"),
+            "stalled_users": document.get("stalled_users", 0),
             "reasons": [
                 {"code": one["exit_code"], "text": one["text"], "word": one.get("word", "")}
                 for one in document["reasons"]

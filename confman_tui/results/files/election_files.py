@@ -19,9 +19,9 @@ _COLUMNS = (
     *("lost_s", "term_s", "claim_s", "serving_s", "agree_s", "first_write_s", "without_writes_s"),
     *("uncertainty_s", "write_uncertainty_s", "intended_writes", "reads_ok", "reads_failed"),
     *("longest_wait_s", "recover90_s", "writes_missed", "detected_s", "writes_from_poll", "stalled"),
-    *("cause", "evidence", "stuck_writes", "stuck_s", "stuck_on", "transfer"),
+    *("cause", "evidence", "stuck_writes", "stuck_s", "stuck_on", "transfer", "client_stall_s", "stalled_users"),
 )
-_ADDED_LATER = {"detected_s", "writes_from_poll", "stalled", *_COLUMNS[-6:]}
+_ADDED_LATER = {"detected_s", "writes_from_poll", "stalled", *_COLUMNS[_COLUMNS.index("cause") :]}
 """Fields that are missing in files of early versions."""
 
 

@@ -55,6 +55,9 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "fsync": result.fsync,
         "failures_by_cause": {str(cause): outcome.failures_by_cause.get(cause, 0) for cause in Cause},
         **_rate_and_latencies(outcome),
+        "client_stall_s": result.stall and result.stall.seconds,
+        "stalled_users": result.stall.users if result.stall else 0,
+        "routing": str(result.routing),
         "faults": to_json(result.faults, 3),
         "fault_schedule": result.fault_schedule,
         "elections": [election_document(election) for election in result.elections],
@@ -251,7 +254,10 @@ def _repeats(result: ScenarioResult) -> dict[str, Any]:
         ]
     return {
         "warmup_s": rounded(result.warmup_s, 3),
-        "repeats": [{**to_json(run, 3), "started": iso(run.started, "microseconds")} for run in result.repeats],
+        "repeats": [
+            {**to_json(run, 3), "client_stall_s": run.client_stall_s, "started": iso(run.started, "microseconds")}
+            for run in result.repeats
+        ],
         "repeated": to_json(spreads(result), 3),
         "comparison": comparison,
     }
@@ -337,6 +343,8 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "invalid": document.get("invalid") or "",
         "files": (),
     }
+    for last in document.get("repeats", ())[-1:]:  # the document itself has the worst stall of all
+        outcome |= {name: last[name] for name in ("client_stall_s", "stalled_users") if name in last}
     scenario = document.get("scenario", "")
     # early versions kept these only as settings of the whole program
     settings = document.get("settings", {})

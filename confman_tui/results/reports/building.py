@@ -165,6 +165,9 @@ def _facts(data: RunData, elections: tuple[Election, ...], verification: Verific
         writes = (Fact("Write downtime", f"{gap.seconds:.2f}", "s", about, "warn"),)
     elif data.drill is not None or (data.result is not None and data.result.outcome.writes_ok):
         writes = (Fact("Write downtime", "none", "", word, "good"),)
+    if stall := max(filter(None, (run.stall for run in (data.drill, *data.results) if run)), default=None):
+        about = f"{stall.users:,} user{'s' * (stall.users != 1)} hit"
+        writes += (Fact("Client stall", f"{stall.seconds:.2f}", "s", about, "warn" if stall.users else "good"),)
     writes += _lost_fact(verification)
     # a drill is about its elections, any other run about its speed
     facts = (*writes, *speed) if data.drill is not None else (*speed, *writes)

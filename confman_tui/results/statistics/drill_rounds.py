@@ -24,7 +24,7 @@ _OF_ELECTION = {
 P95 = 95.0
 SINCE_FAULT = ("detect_s", "elect_s", "agree_s", "first_write_s", "recover90_s")
 """Figures that are moments, in seconds from the fault, and can therefore be ordered …"""
-LASTING = ("without_writes_s", "return_s")
+LASTING = ("without_writes_s", "client_stall_s", "return_s")
 """… and those that are durations."""
 ROUND_MEASURES = (*SINCE_FAULT, *LASTING)
 """The figures whose spread over the rounds is shown."""
@@ -48,6 +48,7 @@ def figures_of(round_: DrillRound) -> dict[str, float | None]:
         figures["without_writes_s"], figures["uncertainty_s"] = round_.downtime
     elif round_.judged and figures["without_writes_s"] is None:
         figures["without_writes_s"] = 0.0  # leaving the round out would raise the median
+    figures["client_stall_s"] = round_.client_stall_s
     figures |= {f"back_{name}": getattr(round_.back, name, None) for name in BACK_STEPS}
     return {name: rounded(value) for name, value in {**figures, "return_s": round_.return_s}.items()}
 

@@ -42,6 +42,8 @@ def repetition_of(result: ScenarioResult, number: int = 1) -> Repetition:
         p99_us=outcome.p99_us,
         max_us=outcome.max_us,
         stopped_early=outcome.stopped_early,
+        client_stall_s=outcome.client_stall_s,
+        stalled_users=outcome.stalled_users,
     )
 
 

@@ -86,6 +86,7 @@ class Figures(msgspec.Struct, frozen=True, kw_only=True):
     elections: int | None = None
     longest_without_writes_s: float | None = None
     """Of the elections that were measured."""
+    client_stall_s: float | None = None
     lost: int | None = None
     """Acknowledged writes; None where nothing was read back."""
     verdict: str = ""
@@ -130,6 +131,9 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """How reads were spread over the nodes (``--reads``); None: it only writes."""
     writes: str | None = None
     """Likewise its writes (``--writes``); None: it only reads, or an early version kept it."""
+    routing: str = "healthy"
+    keepalive_s: float | None = None
+    """None with the default routing, which has none."""
     warmup_s: float = 0.0
     workers: int = 0
     """Number of worker processes; 0: the program itself made the load."""

@@ -61,6 +61,7 @@ def figures_of(result: ScenarioResult) -> Figures:
         p99_us=outcome.p99_us,
         elections=sum(not one.stalled for one in result.elections),
         longest_without_writes_s=max((one.seconds for one in result.outages), default=None),
+        client_stall_s=outcome.client_stall_s,
         lost=verification.lost if verification is not None and verification.judged else None,
         **judged(result),
     )
@@ -80,6 +81,7 @@ def series_figures(series: Series) -> Figures:
         failed=sum(one.outcome.failures for one in results),
         elections=sum(not held.stalled for one in results for held in one.elections),
         longest_without_writes_s=max((held.seconds for one in results for held in one.outages), default=None),
+        client_stall_s=max((one.stall.seconds for one in results if one.stall), default=None),
         lost=sum(one.lost for one in verified) if verified else None,
         **judged(series),
     )

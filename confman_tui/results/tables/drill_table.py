@@ -22,12 +22,26 @@ from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.tables.return_words import unserved_words
 from confman_tui.results.thresholds.words import threshold_line
 
-_HEADING = ("round", "fault", "node", "detect", "elect", "agree", "write", "90 %", "downtime", "return", "terms")
+_HEADING = (
+    "round",
+    "fault",
+    "node",
+    "detect",
+    "elect",
+    "agree",
+    "write",
+    "90 %",
+    "downtime",
+    "stall",
+    "return",
+    "terms",
+)
 """The columns between them are `ROUND_MEASURES`."""
 _STEPS = (
     "seconds from the fault until the leader was seen lost (detect), a new one elected, all nodes agreed, the first "
     "write was acknowledged, and 90 % of the rate before were back"
 )
+_STALL = "stall: the longest that one user went without a success"
 _RETURN = "return: seconds from the end of the fault until the node had caught up"
 _BACK = (
     "times from the end of the fault; slow for: writes below 90 % of the rate before, and at which rate",
@@ -64,7 +78,12 @@ def rounds_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table
         spread = distributions(rounds)
         for title, key in spread_rows(len(judged)):
             rows.append((title, "", "", *(hundredths(spread[measure][key]) for measure in ROUND_MEASURES), ""))
-        notes += [_STEPS, f"downtime: no write was acknowledged, ± {max(judged):.2f} s, wherever it began", _RETURN]
+        notes += [
+            _STEPS,
+            f"downtime: no write was acknowledged, ± {max(judged):.2f} s, wherever it began",
+            _STALL,
+            _RETURN,
+        ]
         if is_greatest(P95, len(judged)):
             notes.append(f"of {len(judged)} round{'s' * (len(judged) != 1)} the 95th percentile is the maximum")
     tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]

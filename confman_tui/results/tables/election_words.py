@@ -77,6 +77,7 @@ def elections_table(elections: Sequence[Election]) -> Table:
             *(short_node(one.new_leader) + " again" * one.stalled, term_words(one).replace(" to ", " → ")),
             *(hundredths(getattr(one, field)) for field in fields.values()),
             NOTHING if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
+            hundredths(one.client_stall_s),
             NOTHING if one.writes_missed is None else f"{one.writes_missed:,.0f}",
         )
         for one in elections
@@ -89,5 +90,5 @@ def elections_table(elections: Sequence[Election]) -> Table:
         for row, one in zip(rows, elections, strict=True)
         if one.evidence and not one.fault
     ]
-    heading = ("at", "cause", "new leader", "term", *fields, "write downtime", "writes missed")
+    heading = ("at", "cause", "new leader", "term", *fields, "write downtime", "client stall", "writes missed")
     return Table("Elections", heading, rows, notes, texts=4) if rows else NO_TABLE

@@ -28,6 +28,7 @@ from confman_tui.results.tables.model import NO_TABLE, Pair, Table, Tone
 from confman_tui.results.tables.return_words import unserved_words
 from confman_tui.results.tables.sentences import MEASURE_WORDS, READS_WORDS, users_note
 from confman_tui.results.thresholds.words import GLYPHS, state_words
+from confman_tui.settings.scenarios import Routing
 from confman_tui.settings.values import size_words
 
 _PERCENTILES = (
@@ -63,6 +64,7 @@ def run_table(result: ScenarioResult) -> Table:
         ("users", result.users),
         ("seconds", f"{result.duration_s:.1f}"),
         ("reads from", result.reads and READS_WORDS[result.reads]),
+        ("routing", result.routing is not Routing.HEALTHY and str(result.routing)),
         ("keys at start", count(result.entries_before) if result.entries_before >= 0 else "not known"),
         ("payload", size_words(result.payload_bytes) if result.payload_bytes else "not known"),
         ("requests", count(outcome.requests)),

@@ -31,6 +31,7 @@ from confman_tui.session.events import (
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.election_strain import ElectionStrain
 from confman_tui.session.monitors.fault_tracker import FaultTracker
+from confman_tui.session.monitors.stall_log import StallLog
 
 
 class IncidentTracker:
@@ -62,6 +63,9 @@ class IncidentTracker:
         )
         self._strain = ElectionStrain(monitor.metrics)
         self._stuck = StuckWrites(monitor.book.slow)
+        self.stalls = StallLog()
+        self._stalling: dict[float, Election] = {}
+        """By origin, the elections whose client stall is not known yet."""
         self.elections: list[Election] = []
         """All measured on this cluster, with their latest figures."""
         self._returns = ReturnMeter(monitor.book.stream)
@@ -106,6 +110,8 @@ class IncidentTracker:
     def on_writes(self, drained: Drained) -> None:
         """The stream of writes was drained."""
         self._report(self._meter.tick(drained.at))
+        if self.stalls.idle and not self._monitor.booking:
+            self._report_stalls(final=True)
         self._report(self._strain.late(drained.at), explained=True)
         self._report(self._stuck.late(drained.at), freed=True)
         for returned in self._returns.tick(drained.at):
@@ -115,12 +121,25 @@ class IncidentTracker:
         """A second of a run ended."""
         for start, end, ok, failed in sample.reads_within:
             self._meter.reads(start, end, ok, failed)
+        self.stalls.add(sample)
+        self._report_stalls(final=False)
+
+    def _report_stalls(self, *, final: bool) -> None:
+        for waiting in tuple(self._stalling.values()):
+            election = self.stalls.measured(waiting, final=final)
+            if election is not waiting or final:
+                del self._stalling[election.origin]
+            if election is not waiting:
+                self.elections = [election if held is waiting else held for held in self.elections]
+                self._emit(ElectionMeasured(election, stall_ended=True))
 
     def load_changed(self) -> None:
         """Writers started or stopped: throughput before and after can't be compared."""
         at = self._clock()
         self._meter.load_changed(at)
         self._stuck.load_ended = True
+        self.stalls.load_ended()
+        self._report_stalls(final=True)
         self._returns.load_changed(at)
 
     def unfinished(self) -> Election | None:
@@ -133,6 +152,11 @@ class IncidentTracker:
             election = self._stuck.counted(measured if known else self._strain.explained(measured))
             if (text := graceful_kill_text(election)) and all(one.origin != election.origin for one in self.elections):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+            known_stall = any(one.origin == election.origin and one.client_stall_s for one in self.elections)
+            if known_stall:
+                election = self.stalls.measured(election, final=True)
+            else:
+                self._stalling[election.origin] = election
             self.elections = [held for held in self.elections if held.origin != election.origin]
             self.elections.append(election)
             self._returns.election(election, over=True)

@@ -9,6 +9,7 @@ import asyncio
 import contextlib
 from dataclasses import replace
 
+from confman_tui.checks.client_stall import ClientStall
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
@@ -42,6 +43,8 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 ALL_UP_S = 5.0
 """How long to wait for nodes that are still starting when the drill is requested."""
+STALL_REPORTED_S = 3.0
+"""Time for a retry after the last timeout, and for the second that reports it."""
 LOAD_SETTLES_S = 0.5
 """How long it takes until all users have started and the stream of writes shows it."""
 
@@ -206,6 +209,14 @@ class LoadedCluster:
         """What followed when that ended a fault."""
         return self._incidents.return_of(ended)
 
+    async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
+        """See `DrillHost`."""
+        stalls, ended = self._incidents.stalls, self.now()
+        deadline = ended + self._run.plan.request_timeout_s + STALL_REPORTED_S
+        while wait and not (stalls.settled_after(ended) or self.stopping) and self.now() < deadline:
+            await self.sleep(0.05)
+        return stalls.between(began, ended)
+
     def round_ended(self, round_: DrillRound) -> None:
         """Emit the finished round."""
         self._session.emit(DrillRoundEnded(round_))
@@ -251,6 +262,8 @@ def with_load(ended: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
         requests=load.outcome.requests,
         failures=load.outcome.failures,
         thresholds=load.thresholds,
+        client_stall_s=load.outcome.client_stall_s,
+        stalled_users=load.outcome.stalled_users,
         findings=(*ended.findings, *load.findings),
         reads_verdict=load.reads_verdict,
         availability=load.availability,

@@ -10,6 +10,7 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Protocol
 
+from confman_tui.checks.client_stall import ClientStall
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import STATE_WORDS
@@ -75,6 +76,9 @@ class DrillHost(Protocol):
     def return_of(self, ended: Fault) -> NodeReturn | None:
         """The recovery that followed this undo, as far as it is known."""
 
+    async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
+        """The load's client stall since then. ``wait``: until it is over, so that it counts for no later round."""
+
     def round_ended(self, round_: DrillRound) -> None:
         """A round is over."""
 
@@ -132,7 +136,9 @@ class _Rounds:
             await self._undo(cycle)
         back = await self._recovery(cycle)
         self.halted = cycle.recovered_at is None or (bool(self._plan.members) and not resumed)
-        return self._result(number, cycle, resumed, back)
+        stall = await self._host.stall_since(cycle.fault.at, wait=not self.halted)
+        result = self._result(number, cycle, resumed, back)
+        return replace(result, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else result
 
     async def _inject(self) -> FaultCycle:
         """Request the round's fault as soon as the cluster is steady; raises FaultRefusedError."""

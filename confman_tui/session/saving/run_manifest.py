@@ -12,7 +12,7 @@ from confman_tui.results.store.manifest import Cluster, Kind, Manifest, Watch
 from confman_tui.results.store.run_folder import id_for
 from confman_tui.session.target.connection import Connection
 from confman_tui.settings import Settings
-from confman_tui.settings.scenarios import Target
+from confman_tui.settings.scenarios import Routing, Target
 
 
 def manifest_for(
@@ -73,6 +73,8 @@ def planned(plan: RunPlan, entries_before: int) -> dict[str, Any]:
         "payload_kind": str(plan.payload_kind) if plan.write_share > 0 else None,
         "reads": str(plan.reads) if plan.target is Target.ANY else None,
         "writes": str(plan.writes_to) if plan.write_share > 0 else None,
+        "routing": str(plan.routing),
+        "keepalive_s": None if plan.routing is Routing.HEALTHY else plan.keepalive_s,
         "warmup_s": plan.warmup_s,
         "workers": plan.workers,
         "entries_before": entries_before,

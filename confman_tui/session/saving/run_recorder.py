@@ -218,9 +218,9 @@ class ScenarioRun:
         self._thresholds.second(sample, self.account.elections, running=self.outcome is None)
         self._stop_before_full(sample)
         self._warn_of_connection_limit(sample)
+        self._cluster.incidents.on_sample(sample)
         sample = sample.compacted()
         self._emit(SampleRecorded(self.plan.scenario, sample, view.leader, view.term, used, self._bound.lasting))
-        self._cluster.incidents.on_sample(sample)
         self._row(sample, view, used)
 
     def _stop_before_full(self, sample: SecondSample) -> None:
@@ -349,6 +349,7 @@ class ScenarioRun:
             files=(*(str(file) for file in outcome.files), *registry),
             workload=self.plan.workload.description,
             rate=self.plan.rate,
+            routing=self.plan.routing,
             request_timeout_s=self.plan.request_timeout_s,
             reads=self.plan.reads if self.plan.target is Target.ANY else None,
             rate_changes=tuple(RateChange(at - outcome.started, rate) for at, rate in self._rates),

@@ -257,6 +257,8 @@ def about(row: RunRow) -> str:
         said.append("1 election" if figures.elections == 1 else f"{figures.elections} elections")
     if figures.longest_without_writes_s is not None:
         said.append(f"{numbers.short_seconds(figures.longest_without_writes_s)} write downtime")
+    if figures.client_stall_s is not None:
+        said.append(f"client stall {numbers.short_seconds(figures.client_stall_s)}")
     users = "" if run.users is None else "1 user" if run.users == 1 else f"{run.users:,} users"
     said += [run.kind if run.kind != "scenario" else "", users, f"tier {run.tier}" if run.tier else ""]
     if run.rate is not None:

@@ -1,0 +1,66 @@
+"""Attributes the load's client stalls to elections and drill rounds."""
+
+from __future__ import annotations
+
+from collections import deque
+from dataclasses import replace
+from typing import NamedTuple
+
+from confman_tui.checks.client_stall import ClientStall
+from confman_tui.cluster.elections import Election
+from confman_tui.load.run_model import SecondSample
+
+_KEPT_SECONDS = 3600
+
+
+class _Second(NamedTuple):
+    start: float
+    end: float
+    longest_s: float
+    hit: int
+    """A bit for each user."""
+    settled: bool
+    """Whether no stall goes on past its end."""
+
+
+class StallLog:
+    """The stalls of the latest seconds. They outlast their cause: etcd holds a write for 7 s after a 1 s election."""
+
+    def __init__(self) -> None:
+        self._seconds = deque[_Second](maxlen=_KEPT_SECONDS)
+        self._bits: dict[int, int] = {}
+        self.idle = True
+        """Whether no load is reporting seconds."""
+
+    def add(self, sample: SecondSample) -> None:
+        """Take the next second, before it is compacted."""
+        self.idle = False
+        hit = sum(1 << self._bits.setdefault(user, len(self._bits)) for user in set(sample.stalled))
+        settled = sample.users > 0 and not sample.still_stalled  # without users, no worker reported in time
+        self._seconds.append(_Second(sample.start, sample.end, sample.client_stall_s or 0.0, hit, settled))
+
+    def load_ended(self) -> None:
+        """No stall goes on."""
+        self.idle = True
+        if self._seconds:
+            self._seconds[-1] = self._seconds[-1]._replace(settled=True)
+
+    def settled_after(self, at: float) -> bool:
+        """Whether all stalls that began until then are over."""
+        return any(second.settled and second.end >= at for second in reversed(self._seconds))
+
+    def between(self, start: float, end: float) -> ClientStall | None:
+        """The stalls that touch this period, to their end as far as it is known; None if there was no load."""
+        longest_s, hit, settled = None, 0, True
+        for second in self._seconds:
+            if second.start >= end and settled:
+                break
+            if second.end > start:
+                longest_s, hit, settled = max(longest_s or 0.0, second.longest_s), hit | second.hit, second.settled
+        return None if longest_s is None else ClientStall(round(longest_s, 6), hit.bit_count())
+
+    def measured(self, election: Election, *, final: bool = False) -> Election:
+        """The election with its client stall once that is over, or with ``final`` as far as it is known."""
+        end = election.origin + max(election.first_write_s or 0.0, election.serving_s or 0.0)
+        stall = self.between(election.origin, end) if final or self.settled_after(end) else None
+        return replace(election, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else election
