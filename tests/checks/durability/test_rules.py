@@ -9,9 +9,10 @@ from hypothesis import strategies as st
 from confman_tui.checks.durability.rules import Demand, Fate, KeyState, VerificationCounts, fate_of
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Breach, majority
+from tests.support.operations import put
 
 WRITTEN, REFUSED, STRANGE = 1, 2, 3
-ACKNOWLEDGED = Demand(WriteOutcome.ACKNOWLEDGED, (WRITTEN,), (REFUSED,))
+ACKNOWLEDGED = Demand(WriteOutcome.ACKNOWLEDGED, (WRITTEN,), (REFUSED,), put("n", "k", 1, 0.0, 1.0))
 WRONG = (KeyState.ABSENT, KeyState.OTHER, KeyState.PHANTOM)
 
 answers = st.lists(

@@ -1,0 +1,43 @@
+"""The read-back reaches each server's own data, though followers forward consistent reads to the leader."""
+
+import asyncio
+import json
+import re
+
+import httpx
+import pytest
+
+from confman_tui.checks.durability.replicas import ReplicaReader
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.systems.interface import Access
+from tests.support.consul import consul_cluster
+from tests.support.program import run
+
+pytestmark = pytest.mark.consul
+
+
+def queries(url):
+    text = httpx.get(f"{url}/v1/agent/metrics?format=prometheus", trust_env=False).text
+    return sum(map(float, re.findall(r"(?m)^consul_rpc_query (\S+)", text)))
+
+
+def test_every_follower_serves_its_part_of_the_read_back(consul, tmp_path):
+    before = {one.url: queries(one.url) for one in consul.followers()}
+    done = run(["--headless", "--json", *consul.flags, "--scenario", "write-10u", "--duration", "1"], tmp_path)
+    assert done.returncode == 0, done.stderr
+    verification = json.loads(done.stdout)["scenarios"][0]["verification"]
+    assert (verification["passed"], verification["nodes_read"]) == (True, 3)
+    assert all(queries(url) >= count + 5 for url, count in before.items()), "a listing for each of five namespaces"
+
+
+async def test_a_follower_is_read_without_its_leader_and_a_dead_one_is_named():
+    with consul_cluster() as cluster:
+        leader, (follower, dead) = cluster.leader(), cluster.followers()
+        async with ConfmanClient("", nodes=cluster.urls, access=Access("consul")) as client:
+            await client.put_entry(leader.url, "space", "key", "value")
+            dead.kill()
+            reader = ReplicaReader(client)
+            assert [one.node for one in await reader.catch_up(cluster.urls, 2.0, asyncio.Event())] == [dead.url]
+            leader.kill()
+            assert (await reader.get_entry(follower.url, "space", "key", 10)).value == "value"
+            assert [entry.key async for entry in reader.each_entry(follower.url, "space")] == ["key"]
