@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
-from confman_tui.settings.scenarios import Scenario
+from confman_tui.settings.scenarios import Routing, Scenario
 from confman_tui.settings.settings_file import read_toml
 from confman_tui.settings.workload import (
     MAX_KEYS,
@@ -103,6 +103,15 @@ def _scalar(parse: Callable[[str], _T]) -> Callable[[object], _T]:
     return lambda value: parse(_text(value))
 
 
+def _count(low: int, high: int) -> Callable[[object], int]:
+    def parse(value: object) -> int:
+        if isinstance(value, float) and 0 < value < 1000:  # TOML reads 2.000 as 2
+            raise ValueError(f"must be a whole number from {low} to {high}, without a point")
+        return values.integer(low, high)(_text(value))
+
+    return parse
+
+
 def _weight(value: object) -> float:
     text = _text(value)
     weight = value if isinstance(value, float) else values.number(values.tidy(text).removesuffix("%").strip())
@@ -173,18 +182,18 @@ def _is_reserved(name: str) -> bool:
 FIELDS: Mapping[str, Callable[[object], Any]] = {
     "name": _scalar(_name),
     "operations": _operations,
-    "keys": _scalar(values.integer(1, MAX_KEYS)),
+    "keys": _count(1, MAX_KEYS),
     "distribution": _scalar(lambda text: Distribution(values.choice(tuple(Distribution))(text))),
     "value_size": _value_sizes,
-    "list_size": _scalar(values.integer(1, MAX_LIST_SIZE)),
-    "users": _scalar(values.integer(1, values.MAX_USERS)),
+    "list_size": _count(1, MAX_LIST_SIZE),
+    "users": _count(1, values.MAX_USERS),
     "rate": _scalar(values.rate),
     "think_time": _think_time,
     "duration": _scalar(values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")),
-    "watchers": _scalar(values.integer(0, MAX_WATCHERS)),
-    "leases": _scalar(values.integer(0, MAX_LEASES)),
+    "watchers": _count(0, MAX_WATCHERS),
+    "leases": _count(0, MAX_LEASES),
     "lease_ttl": _scalar(values.seconds(2.0, 3600.0, "2 s to 1 h")),
-    "routing": _scalar(values.choice(("healthy", "round-robin", "pinned"))),
+    "routing": _scalar(values.choice(tuple(Routing))),
 }
 """The parser of each field."""
 _RENAMED = {"value_size": "value_sizes", "think_time": "think_s", "lease_ttl": "lease_ttl_s", "duration": "duration_s"}

@@ -19,10 +19,10 @@ _MAX_IN_FLIGHT = 4
 
 
 async def write_canaries(cluster: Connection, run: ScenarioRun) -> None:
-    """Write until the run's load has ended, if the workload needs them and ``--probe`` is not off."""
+    """Write until the run's load has ended, if the workload needs them and its writes are verified."""
     keys, monitor = run.plan.key_space, cluster.monitor
     masks_losses = run.plan.workload.share(*WRITE_KINDS - {OperationKind.PUT})
-    if keys is None or not masks_losses or run.settings.probe_s == 0 or run.settings.verify.mode == "off":
+    if keys is None or not masks_losses or run.settings.verify.mode == "off":
         return
     # Without nodes of its own to try, the probe writes only when it is nudged.
     probe = WriteProbe(
