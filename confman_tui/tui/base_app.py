@@ -102,7 +102,8 @@ class BaseApp(CrashKeepingApp):
         """The state before the first event."""
         catalogue = [replace(scenario, key=self.shown_key(f"{RUN}{scenario.name}")) for scenario in CATALOGUE]
         if self.options.workload is not None:
-            catalogue.append(replace(self.options.workload, key=self.shown_key("workload")))
+            # first, so that it is selected, and visible in a table that scrolls
+            catalogue.insert(0, replace(self.options.workload, key=self.shown_key("workload")))
         state = initial(catalogue)
         state.keys = self.options.keymap
         state.watched = Watched() if self.options.watches else None
