@@ -67,7 +67,7 @@ STATE_HELP = {
 
 def state_color(state: NodeState, dark: bool) -> str:
     """The colour of a node's state, as ``#rrggbb``; its glyph and word stand beside it always."""
-    if state is NodeState.UNKNOWN:
+    if state not in _STATE_MEANINGS:
         return role_colors(dark)["dim"]
     return _MEANINGS[dark][_STATE_MEANINGS[state]]
 

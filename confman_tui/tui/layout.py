@@ -23,7 +23,7 @@ LEAST_LOG = 4
 """Rows that the log needs, its frame included."""
 LEAST_GRAPH = 6
 """Rows that a graph needs inside its frame."""
-TABLE_ROWS, GOOD_GRAPH = 6, 14
+TABLE_ROWS, GOOD_GRAPH = 6, 13
 """The table scrolls if it has more scenarios than the first, unless the graphs keep as many rows as the second."""
 TWO_GRAPHS_WIDTH = 80
 """From this width on, `watch` shows graphs side by side."""

@@ -97,13 +97,13 @@ async def test_something_new_takes_its_place(tmp_path):
 
 
 @pytest.mark.heavy
-async def test_changes_of_the_cluster_are_shown_at_once_and_the_graphs_stay(tmp_path):
+async def test_changes_of_the_cluster_are_shown_at_once_on_timeline_and_graphs(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 600.0)
         await board.emit(FaultCaused(Fault(FaultKind.KILL, screen_story.NODES[1], board.clock.now)))
         await board.drawn()
         assert board.app.window.live, "the lanes"
-        assert board.text().count("█") > 20, "the graphs"
+        assert not board.app.dashboard.throughput.legend, "the run is outside the graphs' window too"
 
 
 @pytest.mark.heavy

@@ -43,7 +43,8 @@ def test_the_bar_is_to_scale_and_each_step_has_its_seconds():
     assert sum(runs.values()) == 48
     words = "  ".join(line.plain for line in election_card.step_words(election, 200, LOOK))
     assert (
-        words == "░ leader lost 0.10 s  ▒ new one named 1.30 s  ▓ elected 1.50 s  █ first write 1.62 s  ▃ 90 % 2.40 s"
+        words == "░ leader lost 0.10 s  ▒ new leader seen 1.30 s  ▓ elected 1.50 s  "
+        "█ first write 1.62 s  ▃ 90 % of req/s 2.40 s"
     )
     assert election_card.bar(election, 48, LOOK, whole_s=4.8).cell_length == 24, "to the scale of others"
 
@@ -64,7 +65,7 @@ def test_an_election_in_progress_grows_and_names_its_next_step():
     lines = election_card.card(so_far, NAMES, 60, LOOK, now=so_far.origin + 1.0)
     assert lines[0].plain == "kill :6100 → electing · for 1.00 s"
     assert lines[1].plain.strip() == "░" * 6 + "▒" * 52
-    assert lines[2].plain.strip() == "░ leader lost 0.10 s  ▒ new one named …"
+    assert lines[2].plain.strip() == "░ leader lost 0.10 s  ▒ new leader seen …"
 
 
 def test_an_election_without_an_injected_fault_shows_its_cause():
@@ -142,7 +143,7 @@ def test_an_election_has_one_card_from_its_first_step_to_its_recovery():
     apply(state, ElectionMeasured(done), T + 53)
     cards = [line for line in state.log.newest_first(None) if line.election]
     assert [card.election for card in cards] == state.elections == [done]
-    assert "90 % 2.40 s" in cards[0].text
+    assert "90 % of req/s 2.40 s" in cards[0].text
 
 
 @pytest.mark.heavy
@@ -154,14 +155,14 @@ async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwar
         board.clock.now = T + 51.3
         await board.emit(ElectionAdvanced(lost))
         assert "◔ kill :6100 → electing" in board.text()
-        assert "▒ new one named …" in board.text()
+        assert "▒ new leader seen …" in board.text()
         await board.play(story for story in screen_story.election_run(T) if story[0] > T + 50.9)
         await board.drawn()
         text = board.text()
         assert "electing" not in text
         assert "◔ kill :6100 → :6200, term 7" in text
         assert "▓ elected 1.50 s" in text
-        assert "▃ 90 % 2.40 s" in text
+        assert "▃ 90 % of req/s 2.40 s" in text
         assert "all agree" not in text
 
 

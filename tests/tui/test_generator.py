@@ -93,7 +93,7 @@ async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
     async with open_screen(tmp_path) as board:
         now = board.clock.now
         await board.emit(*started(now), second(now, engine_cpu=0.2, hub_lag_s=0.004))
-        assert "generator ● ok  cpu 20 %  lag 4.0 ms" in board.lines()[0]
+        assert "generator ● ok  cpu 20 %  loop lag 4.0 ms" in board.lines()[0]
         await board.emit(second(now, engine_cpu=0.97))
         assert "generator ● busy  cpu 97 %" in board.lines()[0]
         await board.emit(second(now, hub_lag_s=0.2))
@@ -116,7 +116,7 @@ async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path):
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, now))
         assert "generator ● ok" in board.lines()[0], "nothing runs, so nothing is at its limit"
         assert "▲ 15.0 s" in board.text()
-        assert "marked (generator-bound)" in board.app.state.log.newest_first(None)[0].text
+        assert "passed with warnings (generator-bound)" in board.app.state.log.newest_first(None)[0].text
         await board.emit(*started(now + 20))
         assert "▲ generator-bound" not in board.text(), "a new run has no mark"
 

@@ -120,7 +120,7 @@ async def test_t_switches_the_graph_on_a_small_screen_only(tmp_path):
         assert "throughput" not in board.text()
         await board.pilot.resize_terminal(120, 40)
         await board.press("t")
-        assert board.toasts() == ["Both graphs are shown."]
+        assert board.toasts() == ["All graphs are shown."]
 
 
 async def test_y_chooses_another_tier(tmp_path):
@@ -310,7 +310,7 @@ async def test_the_drill_is_not_offered_where_it_is_refused(change, why, tmp_pat
 
 async def test_a_click_on_the_keys_of_all_scenarios_starts_nothing_by_itself(tmp_path):
     async with open_screen(tmp_path) as board:
-        place = board.lines()[-1].index("1–6 run")
+        place = board.lines()[-1].index("1–9 run")
         await board.pilot.click(board.app.dashboard.keys, offset=(place, 0))
         await board.pilot.pause()
         assert board.asked("run_scenarios") == []
@@ -352,14 +352,14 @@ async def test_a_drill_that_lacks_a_node_says_which(tmp_path):
         down = screen_story.view(board.clock.now, states={1: NodeState.REFUSED})
         await board.emit(ClusterChanged(down, 0.0))
         await board.press("e")
-        assert board.toasts() == ["A drill needs every node: :6200 is refused; r brings it back."]
+        assert board.toasts() == ["A drill needs every node: :6200 is down; r brings it back."]
         assert board.app.state.config is not None
         await board.emit(replace(board.app.state.config, demo=False, faults=HURTING))
         await board.press("e")
         assert board.toasts()[-1] == "A drill needs every node: :6200 is refused.", "whose is it?"
         await board.emit(FaultCaused(Fault(FaultKind.KILL, screen_story.NODES[1], board.clock.now)))
         await board.press("e")
-        assert board.toasts()[-1] == "A drill needs every node: :6200 is refused; r brings it back."
+        assert board.toasts()[-1] == "A drill needs every node: :6200 is down; r brings it back."
         assert board.asked("drill") == []
 
 
@@ -600,7 +600,7 @@ async def test_events_during_a_dialog_are_shown_when_it_closes(tmp_path):
         await board.pilot.pause()
         assert ":6200  LEADER" in board.text()
         assert "kill :6100 (you)" in " ".join(line.text for line in board.app.state.log.lines)
-        assert ":6100  refused" in board.text()
+        assert ":6100  down" in board.text()
 
 
 @pytest.mark.heavy
@@ -671,7 +671,6 @@ async def test_the_drill_has_a_row_while_it_runs_and_afterwards(tmp_path):
             ended = replace(screen_story.result("drill", 10, now, now + 1), name="drill")
             await board.emit(ScenarioEnded(ended), PhaseChanged(Phase.IDLE, now + 1))
             assert not any("▸ drill  " in line for line in board.lines())
-            assert "all five" in board.text() or size != (120, 40)
             assert "✓ drill passed" in board.text()
             assert "✓ 1.0 s" in board.text()
             if size == (120, 40):

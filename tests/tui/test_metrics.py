@@ -36,21 +36,21 @@ def reports(at):
 async def test_a_card_shows_what_its_node_reports_and_t_the_graph(tmp_path):
     async with open_screen(tmp_path, (120, 40)) as board:
         await board.press("t")
-        assert board.toasts() == ["Both graphs are shown."]
+        assert board.toasts() == ["All graphs are shown."]
         rows = board.app.dashboard.cards.size.height
         board.clock.now += 6
         await board.emit(*reports(board.clock.now - 5))
         assert board.app.dashboard.cards.size.height == rows + 1
         text = board.text()
-        assert "heartbeat ≤ 750 ms · flush 12 ms" in text, "how slow the slowest was, not the mean"
-        assert "flush 7.0 ms · 1 candidacy · log compaction" in text
+        assert "heartbeat ≤ 750 ms · fsync 12 ms" in text, "how slow the slowest was, not the mean"
+        assert "fsync 7.0 ms · 1 candidacy" in text
         assert "no metrics: answers 404" in text
         await board.press("t")
-        assert "slowest heartbeat round and fsync" in board.text()
+        assert "slowest heartbeat and WAL fsync" in board.text()
         assert "throughput" in board.text()
-        assert "nodes' health answers" not in board.text()
+        assert "health check latency" not in board.text()
         await board.press("t")
-        assert "slowest heartbeat round" not in board.text()
+        assert "slowest heartbeat" not in board.text()
         board.clock.now += 20
         await board.drawn()
         assert "heartbeat" not in board.text(), "too long ago"
@@ -69,8 +69,8 @@ def test_the_graph_has_a_level_for_each_span_and_marks_elections():
     assert spec.log
     lines = {layer.role: [(round(xs[0] + axis.start - START), ys[0]) for xs, ys in layer.runs] for layer in spec.layers}
     assert lines["good"] == [(5, 10.0), (10, 750.0)]
-    assert lines["p50"] == [(5, 50.0), (10, 50.0)]
-    assert [word for _, word, _ in plot.legend] == ["fsync :1", "fsync :2", "heartbeat round"]
+    assert lines["member-0"] == [(5, 50.0), (10, 50.0)]
+    assert [word for _, word, _ in plot.legend] == ["fsync :1", "fsync :2", "heartbeat"]
     assert plot.spec(TimeWindow(15.0).axis(START + 200), history, 100, 12) is None
 
 

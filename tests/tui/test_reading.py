@@ -146,11 +146,11 @@ async def test_an_idle_screen_shows_what_can_be_run_and_how_fast_the_nodes_answe
         text = board.text()
         assert "2  write-10u         10 users, writes, 15 s" in text
         assert "e  election drill" in text
-        assert "nodes' health answers" in text
+        assert "health check latency" in text
         assert "★ :6100  ⠤ :6200  ⠤ :6300" in text
         await board.play(story for story in screen_story.election_run(T) if story[0] > T + 29)
         await board.drawn()
-        assert "nodes' health answers" not in board.text()
+        assert "health check latency" not in board.text()
         assert "latency · ms, log" in board.text()
 
 
@@ -206,7 +206,7 @@ async def test_the_details_hold_the_elections_card(tmp_path):
         await board.drawn()
         text = board.text()
         assert "kill :6100 → :6200, term 7" in text
-        assert "▒ new one named 1.30 s" in text
+        assert "▒ new leader seen 1.30 s" in text
 
 
 def test_large_screens_have_more_columns_and_panes():

@@ -22,7 +22,7 @@ STEPS = (
     ("claim_s", "new leader named", "new leader seen"),
     ("serving_s", "new leader elected", "elected"),
     ("first_write_s", "first write", "first write"),
-    ("recover90_s", "throughput back at 90 %", "90 % throughput"),
+    ("recover90_s", "throughput back at 90 %", "90 % of req/s"),
 )
 """The steps of an election: their fields of `Election`, their words, and those of a narrow place."""
 

@@ -27,7 +27,7 @@ def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int
         first, after = band_cells(band.start, band.end, axis.span, columns)
         if after - first >= len(band.label) + 2 or after <= first:
             continue
-        words, band.label = f"▒{band.label}", ""
+        words, band.label = f"▮{band.label}", ""
         inside = [mark for mark in spec.marks if band.start - 1e-6 <= mark.x <= band.end + axis.span / columns]
         if inside:
             inside[-1].label = f"{inside[-1].label} {words}".strip()

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_KEY, Scenario
+from confman_tui.settings.workload import OperationKind
 
 RUN = "run."
 """Prefix of the ids that start one scenario."""
@@ -40,10 +41,21 @@ class Action:
         return self.dispatched or self.id
 
 
+def describe_load(scenario: Scenario) -> str:
+    """``10 users, 20 % writes, 30 s``."""
+    workload, share = scenario.workload, scenario.write_share
+    what = {0.0: "reads", 1.0: "writes"}.get(share, f"{share * 100:.0f} % writes")
+    if workload.watchers or workload.leases:
+        what = "watches" if workload.watchers else "leases"
+    elif OperationKind.CAS in workload.mix:
+        what = "compare-and-swap"
+    elif share == 1 and not any(workload.think_s):
+        what = "non-stop writes"
+    return f"{scenario.users} user{'s' * (scenario.users != 1)}, {what}, {scenario.duration_s:g} s"
+
+
 def _scenario(scenario: Scenario) -> Action:
-    users = "1 user" if scenario.users == 1 else f"{scenario.users} users"
-    share = {0.0: "reads", 1.0: "writes"}.get(scenario.write_share, f"{scenario.write_share:.0%} writes")
-    about = f"Run {scenario.name}: {users}, {scenario.duration_s:g} s of {share}".replace("%", " %")
+    about = f"Run {scenario.name}: {describe_load(scenario)}"
     words = f"run {scenario.name}"
     return Action(f"{RUN}{scenario.name}", scenario.key, words, about, "Load", 1, f"run({scenario.name!r})")
 

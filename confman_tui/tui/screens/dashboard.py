@@ -12,7 +12,6 @@ from textual.containers import Container
 from textual.events import Resize
 from textual.message import Message
 
-from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.charts.vitals import VITALS
@@ -21,6 +20,7 @@ from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.layout import Plan, plan, watch_plan, with_metrics, with_reads, with_table, with_thresholds
 from confman_tui.tui.rows import Row
+from confman_tui.tui.scenario_menu import long_menu, short_menu
 from confman_tui.tui.state import UiState
 from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets import offline
@@ -47,24 +47,6 @@ _WAYS_ON = ("demo", "retry", "stop", "quit")
 """Actions offered by the panel of a missing cluster."""
 
 
-def what_can_be_run(state: UiState) -> str:
-    """The scenarios, the whole suite and the drill with their keys, one per line, all lines of equal length."""
-    lines = [f"{row.scenario.key}  {row.scenario.name:<18}{_what_it_does(row.scenario)}" for row in state.rows.values()]
-    suite, drill = (shown_key(action, state.keys) for action in ("suite", "drill"))
-    lines += [f"{suite}  {'all':<18}the default scenarios in turn"]
-    lines += [f"{drill}  {'election drill':<18}kills leaders under load"]
-    width = max(map(len, lines))
-    return "\n".join(line.ljust(width) for line in lines)
-
-
-def _what_it_does(scenario: Scenario) -> str:
-    people = "1 user" if scenario.users == 1 else f"{scenario.users} users"
-    share = scenario.write_share
-    what = "writes" if share == 1 else "reads" if share == 0 else f"{share * 100:.0f} % writes"
-    what = "watches" if scenario.workload.watchers else "leases" if scenario.workload.leases else what
-    return f"{people}, {what}, {scenario.duration_s:.0f} s"
-
-
 class Dashboard(ScreenUnderDialogs[None]):
     """Header, cards, timeline, graphs, table, log and keys."""
 
@@ -88,7 +70,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.members = MembersPane(id="members")
         self.threshold_row = ThresholdRow(id="thresholds")
         self.last_run = LastRun(id="last-run")
-        empty, more = f"{start_keys} start a scenario", what_can_be_run(state)
+        empty, more = short_menu(state, start_keys), long_menu(state)
         if state.replayed:
             empty, more = "no request yet", ""
         self.throughput = ThroughputGraph(renderer, empty_text=empty, long_text=more, id="throughput")

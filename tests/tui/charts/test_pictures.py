@@ -218,8 +218,8 @@ def test_not_probed_is_neither_success_nor_outage():
     lane = lane_texts(history, TimeAxis(T0, T0 + 30, T0 + 30), width=127)[3][7:]
     assert " " not in lane[:36].strip(), "one acknowledgement a second speaks for the time until the next"
     assert "·" not in lane[:36]
-    assert " no write tried " in lane
-    assert set(lane[48:].replace(" no write tried ", "").strip()) == {"·"}
+    assert " no writes sent " in lane
+    assert set(lane[48:].replace(" no writes sent ", "").strip()) == {"·"}
     assert "▒" not in lane
 
 
@@ -282,7 +282,7 @@ def test_an_outage_is_as_wide_wherever_it_lies_and_hides_no_write_that_was_serve
         lane = lane_texts(history, TimeAxis(T0, T0 + span, T0 + 60), width)[3]
         window = lane[7:].strip()
         assert window.count("▒") >= 1 or "1.2" in window
-        counted = window.replace("▒", "").replace("1.2s", "").replace("1.24 s", "").replace(" no write tried ", "")
+        counted = window.replace("▒", "").replace("1.2s", "").replace("1.24 s", "").replace(" no writes sent ", "")
         assert not set(counted) & set("0123456789.s"), "no label over writes that were served"
 
 
@@ -318,7 +318,7 @@ def test_a_scenarios_name_lies_on_no_other_label():
         assert not any("drill1" in line or "drill▮" in line or "sdrill" in line for line in lines), start
 
 
-def test_areas_are_solid_and_lines_thin():
+def test_areas_are_solid_and_so_are_p50_and_p99():
     history = filled(40)
     axis = TimeWindow(60.0).axis(T0 + 40)
     dots = {chr(code) for code in range(0x2801, 0x2900)}
@@ -326,8 +326,8 @@ def test_areas_are_solid_and_lines_thin():
     assert "█" in solid
     assert not solid & dots
     latency = set("".join(text_of(LatencyPlot().spec(axis, history, 60, 14))))
-    assert latency & dots, "p50 is thin"
-    assert latency & set("▀▄▌▐▖▗▘▝▙▛▜▟"), "and p99 is bold"
+    assert not latency & dots
+    assert latency & set("▀▄▌▐▖▗▘▝▙▛▜▟")
 
 
 def test_the_scale_follows_what_is_to_be_seen():
@@ -335,7 +335,7 @@ def test_the_scale_follows_what_is_to_be_seen():
     for second in range(300):
         ok = 4_000 if second < 100 else 90
         sample = replace(SAMPLE, start=T0 + second, end=T0 + second + 1, failed={}, writes_ok=ok,
-                         max_us=900_000 if second < 100 else 400)  # fmt: skip
+                         p99_us=900_000 if second < 100 else 400)  # fmt: skip
         history.apply(events.SampleRecorded("write-10u", sample, NODES[0], 6))
     now = T0 + 300
     for plot in (ThroughputPlot(), LatencyPlot()):
@@ -452,13 +452,15 @@ def test_an_election_on_the_graphs():
     history = filled(40)
     axis = TimeWindow(60.0).axis(T0 + 40)
     throughput = text_of(ThroughputPlot().spec(axis, history, 60, 14))
-    assert "T7" in throughput[0]
+    assert "term 8" in throughput[0]
     assert "write-10u" in throughput[0]
     assert any("│" in line[6:] for line in throughput)
     assert any("▒" in line for line in throughput)
     assert any("×" in line for line in throughput)
     assert any("◇" in line for line in throughput)
-    latency = text_of(LatencyPlot().spec(axis, history, 60, 14))
+    plot = LatencyPlot()
+    plot.all_lines = True
+    latency = text_of(plot.spec(axis, history, 60, 14))
     assert [next(name for name in ("max", "p99", "p95", "p50") if name in line) for line in latency if " p" in line or
             " max" in line] == ["max", "p99", "p95", "p50"]  # fmt: skip
     assert any("•" in line for line in latency)
@@ -528,12 +530,11 @@ def second(start, ok=100, lasted=1.0):
 
 
 def test_a_second_without_success_has_no_latency_and_no_ramp():
-    """The cluster stood still in [2, 3): p99 says nothing of it, and throughput is zero there and nowhere else."""
+    """The cluster stood still in [2, 3): p99 says nothing of it, and throughput has no area there."""
     area, p99 = lines_of([second(0), second(1), second(2, ok=0), second(3), second(4)])
     assert [run[0] for run in p99] == [[0.5, 1.5], [3.5, 4.5]]
     assert area == [
         ([0.0, 0.5, 1.5, 2.0], [100, 100, 100, 100]),
-        ([2.0, 2.5, 3.0], [0, 0, 0]),
         ([3.0, 3.5, 4.5, 5.0], [100, 100, 100, 100]),
     ]
 

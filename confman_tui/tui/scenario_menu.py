@@ -1,0 +1,29 @@
+"""What the throughput graph shows before the first run."""
+
+from __future__ import annotations
+
+from confman_tui.tui.keys.table import describe_load, shown_key
+from confman_tui.tui.state import UiState
+from confman_tui.tui.text import fit
+
+_NAME_WIDTH, _COLUMNS = 16, 3
+
+
+def long_menu(state: UiState) -> str:
+    """A line for each scenario, the suite and the drill."""
+    entries = [(row.scenario.key, row.scenario.name, describe_load(row.scenario)) for row in state.rows.values()]
+    entries.append((shown_key("suite", state.keys), "all", "the default scenarios in turn"))
+    entries.append((shown_key("drill", state.keys), "election drill", "kills leaders under load"))
+    return _block([f"{key}  {fit(name, _NAME_WIDTH):<{_NAME_WIDTH}}  {about}" for key, name, about in entries])
+
+
+def short_menu(state: UiState, start_keys: str) -> str:
+    """Only the keys and names, in columns."""
+    cells = [f"{row.scenario.key} {fit(row.scenario.name, _NAME_WIDTH):<{_NAME_WIDTH}}" for row in state.rows.values()]
+    rows = [" ".join(cells[first : first + _COLUMNS]).rstrip() for first in range(0, len(cells), _COLUMNS)]
+    return f"{start_keys} start a scenario\n{_block(rows)}"
+
+
+def _block(lines: list[str]) -> str:
+    width = max(map(len, lines))
+    return "\n".join(line.ljust(width) for line in lines)

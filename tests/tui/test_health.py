@@ -1,0 +1,67 @@
+"""Health in the dashboard and in `watch`."""
+
+import pytest
+
+from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
+from confman_tui.session.events import Event
+from confman_tui.session.monitors.health_monitor import HealthMonitor
+from confman_tui.systems.etcd_health import LIMITS
+from confman_tui.systems.vitals import Alarm, Vitals
+from confman_tui.tui.layout import watch_plan
+from tests.support.health import URLS, poll_of, view_of
+from tests.support.screen import open_screen
+
+
+def assessed(now, alarms=()):
+    """The events of three seconds of an etcd cluster with 100 commits a second."""
+    events: list[Event] = []
+    monitor = HealthMonitor(LIMITS, events.append)
+    for second in range(3):
+        at = now - 2 + second
+        for place in range(3):
+            monitor.tracker.take_poll(
+                poll_of(place, Vitals("3.5", 100 * second, 100 * second, 2**30, alarms=alarms), at)
+            )
+            monitor.tracker.take_scrape(NodeScrape(URLS[place], at, health=HealthMetrics(2.0, 50, 2.0, 2**31)))
+        monitor.refresh(view_of("Lff", at))
+    return events
+
+
+@pytest.mark.heavy
+async def test_header_cards_and_dialog_show_an_alarm(tmp_path):
+    async with open_screen(tmp_path) as board:
+        await board.emit(*assessed(board.clock.now))
+        await board.drawn()
+        for expected in ("healthy, tolerates 1 more failure", "n1  LEADER", "lag 0 · db 1 GB", "│n3 "):
+            assert expected in board.text()
+        await board.emit(*assessed(board.clock.now, (Alarm("NOSPACE", "1"),)))
+        await board.drawn()
+        assert "WRITES BLOCKED: NOSPACE" in board.lines()[1]
+        assert "NOSPACE" in board.lines()[3]
+        await board.press("m")
+        await board.drawn()
+        assert "unavailable: NOSPACE alarm on n2 blocks all writes" in board.text()
+        await board.press("m")
+        assert board.at_home()
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize(("size", "pages"), [((80, 24), 2), ((120, 40), 1)])
+async def test_a_watch_has_the_member_table_and_four_graphs(tmp_path, size, pages):
+    async with open_screen(tmp_path, size, watches=True) as board:
+        await board.emit(*assessed(board.clock.now))
+        seen = ""
+        for _ in range(pages):
+            await board.drawn()
+            seen += board.text()
+            await board.press("t")
+        for expected in ("1 GB / 2 GB (50%)", "commits/s", "100┤", "replication lag", "WAL fsync p99", "database size"):
+            assert expected in seen
+        assert "in this period" not in seen
+
+
+def test_a_watch_fits_every_screen():
+    for width in (40, 60, 80, 120, 200):
+        for height in range(8, 70):
+            for nodes, members in ((1, 0), (1, 5), (3, 3), (5, 5), (9, 0), (9, 9), (3, 64)):
+                assert watch_plan(width, height, nodes, members).total <= height, (width, height, nodes, members)
