@@ -170,7 +170,7 @@ async def _send(node: str, context: ssl.SSLContext | None, request: Request) -> 
             reader, writer = await asyncio.open_connection(host_of(node), port_of(node), ssl=context)
             try:
                 writer.write(f"{head}Content-Length: {len(body)}\r\n\r\n".encode() + body)
-                while len(received) < METRICS_BYTES and (data := await reader.read(64 * 1024)):
+                while not _is_complete(received) and (data := await reader.read(64 * 1024)):
                     received += data
             finally:
                 writer.transport.abort()
@@ -182,3 +182,10 @@ async def _send(node: str, context: ssl.SSLContext | None, request: Request) -> 
     status = re.match(rb"HTTP/1\.[01] (\d{3})", received)
     data = bytes(received)
     return _Response(int(status[1]), data.partition(b"\r\n\r\n")[2]) if status else _Response(0, data)
+
+
+def _is_complete(received: bytearray) -> bool:
+    """Whether to stop reading. etcd's peer port can take seconds to close the connection."""
+    head, blank, body = received.partition(b"\r\n\r\n")
+    length = re.search(rb"(?i)\ncontent-length: *(\d{1,9})", head) if blank else None
+    return len(received) >= METRICS_BYTES or (length is not None and len(body) >= int(length[1]))

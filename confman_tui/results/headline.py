@@ -57,6 +57,8 @@ def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
             if ended.rolling or ended.failures:
                 yield f"{ended.failures:,} of {ended.requests:,} requests failed"
             yield from _kept(ended.verification)
+        case Series(capacity=found) if found is not None:
+            yield found.sentence
         case Series():
             yield from shape_of(ended)
             results = [result for point in ended.points for result in point.results]

@@ -164,6 +164,13 @@ def _change(state: UiState, event: Event) -> None:
             for name in series.scenarios:
                 state.ended.pop(name, None)  # its last step
             note_ended(state, series.title, headline(series, series.title))
+            # the last trial of a search is usually one that failed
+            if series.capacity is not None and (at := series.capacity.best_trial) is not None:
+                best = series.points[at].results[0]
+                state.thresholds = best.thresholds
+                if (row := state.row(best.of_scenario)) is not None:
+                    row.rate = best.rate
+                    row.end(best)
         case LeftoversFound(namespaces):
             state.leftovers = namespaces
         case _:

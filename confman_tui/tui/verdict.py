@@ -15,7 +15,7 @@ STOPPED = "■"
 _MARKS = {State.PASSED: "✓", State.FAILED: "✗", State.MARKED: "▲", State.NOT_JUDGED: "▲"}
 _MORE = re.compile(r" \(.*\)| of [\d,]+ (acknowledged writes|requests)")
 """What a narrow line leaves out of a figure."""
-_LAST_TO_GO = ("lost", "req/s", "p99", "client stall", "write downtime", "election")
+_LAST_TO_GO = ("sustain", "lost", "req/s", "p99", "client stall", "write downtime", "election")
 """The figures that matter most, by a word in them."""
 
 
@@ -31,7 +31,7 @@ def style(verdict: Verdict, look: Look) -> str:
     return look.good if verdict.state is State.PASSED else f"bold {look.warn}"
 
 
-def parts(ended: ScenarioResult | DrillEnded, name: str, look: Look) -> list[Part]:
+def parts(ended: ScenarioResult | DrillEnded | Series, name: str, look: Look) -> list[Part]:
     """``✓ write-10u passed``, ``116.6 req/s``, …, ``0 of 1,758 acknowledged writes lost``; the verdict and what became
     of the writes give way last."""
     verdict = verdict_of(ended)

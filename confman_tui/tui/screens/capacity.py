@@ -30,10 +30,6 @@ class CapacityDialog(AskDialog[CapacityChoice]):
     """Asks for the scenario, the thresholds and the length of a trial."""
 
     YES = "start the search"
-    DEFAULT_CSS = """
-    CapacityDialog OptionList { max-height: 7; }
-    CapacityDialog #threshold { width: 28; }
-    """
 
     def __init__(self, scenarios: Sequence[Scenario], last: CapacityChoice) -> None:
         """The last scenario is that of ``--workload``, if there is one."""

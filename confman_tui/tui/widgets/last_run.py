@@ -22,6 +22,10 @@ class LastRun(FrameLines):
         if state.last is None:
             return ()
         said = verdict.parts(state.last_drill or state.last, state.last.name, look)
+        series = state.series
+        if series is not None and series.capacity is not None and series.points:
+            is_last = series.points[-1].results[0].outcome.started == state.last.outcome.started
+            said = verdict.parts(series, "capacity", look) if is_last and not state.searching else said
         span = state.last_span
         when = [Part(f"{clock_words(span[0])} to {clock_words(span[1])}", look.dim, 9)] if span is not None else []
         return (line(width, said, when, gap=" · "),)
