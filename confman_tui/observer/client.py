@@ -86,7 +86,6 @@ class Observer:
         on_mode: Callable[[bool, float, str], None] = lambda alert, at, reason: None,
         clock: Clock = now,
         on_register: Callable[[Operation], None] = lambda operation: None,
-        on_return: Callable[[Operation], None] = lambda operation: None,
         on_scrape: Callable[[NodeScrape], None] = lambda scrape: None,
         on_members: Callable[[MembersRead], None] = lambda read: None,
         command: Sequence[str] | None = None,
@@ -101,8 +100,7 @@ class Observer:
             on_trouble: called with a sentence when the process ended by itself.
             on_mode: called when the watch becomes alert (True) or calm, with the time and the first sign in words.
             clock: the program's clock; the process uses the same one.
-            on_register: called with each operation on one of them that has ended.
-            on_return: called with each operation that was done because a node returned (`watch_return`).
+            on_register: called with each finished operation on a register.
             on_scrape: called with each scrape: every 5 s, or every second while the watch is alert.
             on_members: called when the membership has changed.
             command: stands for the process's command line (tests).
@@ -113,7 +111,6 @@ class Observer:
         self._on_trouble, self._on_mode = on_trouble, on_mode
         self._clock = clock
         self._on_register = on_register
-        self._on_return = on_return
         self._registers_stopped = asyncio.Event()
         self._on_scrape = on_scrape
         self._command = command
@@ -337,8 +334,8 @@ class Observer:
             case OperationEnded(write) if write.kind in WRITES:
                 # the key of a late report from an earlier run may have been removed since, and would seem lost
                 writes.ended(structs.replace(write, kind=Kind.PROBE) if write.start < self._booking_since else write)
-            case OperationEnded(operation, of_return):
-                (self._on_return if of_return else self._on_register)(operation)
+            case OperationEnded(operation):
+                self._on_register(operation)
             case Polling():
                 self._up.set()
             case ProbeStopped():

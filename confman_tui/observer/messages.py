@@ -159,8 +159,6 @@ class OperationEnded(msgspec.Struct, frozen=True, tag=True):
     """An operation of the probe or on a register has ended."""
 
     operation: Operation
-    of_return: bool = False
-    """Whether it measures a node's recovery (`WatchReturn`)."""
 
 
 class ProbeStopped(msgspec.Struct, frozen=True, tag=True):

@@ -164,7 +164,7 @@ class Watch:
                     await self._registers.watch_return(node, run_id)
             case ReturnEnded(node):
                 self._returning.discard(node)
-                await self._registers.end_return(node)
+                await self._registers.stop(node)
 
     async def close(self) -> None:
         """End everything."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ssl
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.clock import Clock
@@ -16,16 +15,7 @@ from confman_tui.workloads.registers import TIMEOUT_S, RegisterWorkload
 
 RETURN_WRITES_PER_S = 10.0
 """How often the register is written that shows whether a node that has returned has caught up."""
-
-
-@dataclass(frozen=True, slots=True)
-class _Running:
-    workload: RegisterWorkload
-    client: ConfmanClient
-
-    async def stop(self) -> None:
-        await self.workload.stop()
-        await self.client.aclose()
+_OF_RUN = ""
 
 
 class ReportedRegisters:
@@ -55,48 +45,41 @@ class ReportedRegisters:
         self._clock = clock
         self._tls = tls
         self._others = others
-        self._beside_run: _Running | None = None
-        self._of_returns: dict[str, _Running] = {}
+        self._running: dict[str, tuple[RegisterWorkload, ConfmanClient]] = {}
+        """By recovering node, and `_OF_RUN`."""
 
     async def start(self, run_id: str, nodes: Sequence[str], *, alert: bool) -> None:
-        """Begin with registers of that run, read from these nodes; ``alert``: see `set_alert`."""
-        await self.stop()
-        self._beside_run = self._begin(nodes, run_id, self._options.registers)
+        """Start the registers of a run, read from these nodes."""
+        await self._begin(_OF_RUN, nodes, run_id, self._options.registers)
         self.set_alert(alert)
 
     def set_alert(self, alert: bool) -> None:
-        """Whether the watch is alert."""
-        if self._beside_run is not None:
-            self._beside_run.workload.set_alert(alert)
-
-    async def stop(self) -> None:
-        """End the one that reads from all nodes; nothing happens when it does not run."""
-        running, self._beside_run = self._beside_run, None
-        if running is not None:
-            await running.stop()
+        """Speed up the run's registers while polling is fast."""
+        if _OF_RUN in self._running:
+            self._running[_OF_RUN][0].set_alert(alert)
 
     async def watch_return(self, node: str, run_id: str) -> None:
-        """Read from that node as often as it is polled, until `end_return`."""
-        await self.end_return(node)
-        reads_per_s = 1 / self._options.pace.polls_every(alert=True)
-        pace = RegisterPace(1, reads_per_s, RETURN_WRITES_PER_S, alert_times=1.0)
-        self._of_returns[node] = self._begin((node,), run_id, pace, of_return=True)
+        """Read from a recovering node as often as it is polled."""
+        pace = RegisterPace(1, 1 / self._options.pace.polls_every(alert=True), RETURN_WRITES_PER_S, alert_times=1.0)
+        await self._begin(node, (node,), run_id, pace)
 
-    async def end_return(self, node: str) -> None:
-        """Stop that; does nothing if it is not running."""
-        running = self._of_returns.pop(node, None)
-        if running is not None:
-            await running.stop()
+    async def stop(self, name: str = _OF_RUN) -> None:
+        """Stop the run's registers or those of a recovering node, if they are running."""
+        if name in self._running:
+            workload, client = self._running.pop(name)
+            await workload.stop()
+            await client.aclose()
 
     async def end_returns(self) -> None:
-        """The same for all nodes."""
-        for node in tuple(self._of_returns):
-            await self.end_return(node)
+        """Stop those of all recovering nodes."""
+        for node in self._running.keys() - {_OF_RUN}:
+            await self.stop(node)
 
-    def _begin(self, nodes: Sequence[str], run_id: str, pace: RegisterPace, *, of_return: bool = False) -> _Running:
-        def report(operation: Operation) -> None:
-            self._outbox.put(OperationEnded(operation, of_return))
+    def _report(self, operation: Operation) -> None:
+        self._outbox.put(OperationEnded(operation))
 
+    async def _begin(self, name: str, nodes: Sequence[str], run_id: str, pace: RegisterPace) -> None:
+        await self.stop(name)
         options = self._options
         client = ConfmanClient(
             options.api_key,
@@ -109,7 +92,7 @@ class ReportedRegisters:
         )
         client.know_others(self._others)
         workload = RegisterWorkload(
-            client, nodes, self._writers_nodes, report, run_id=run_id, pace=pace, clock=self._clock
+            client, nodes, self._writers_nodes, self._report, run_id=run_id, pace=pace, clock=self._clock
         )
         workload.start()
-        return _Running(workload, client)
+        self._running[name] = workload, client

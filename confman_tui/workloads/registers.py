@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import re
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Callable, Sequence
 from itertools import cycle
-from typing import Protocol
 
-from confman_tui.clients.api import Entry, UnreachableError, WriteAttempt
+from confman_tui.clients.api import UnreachableError
+from confman_tui.clients.client import ConfmanClient
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
@@ -22,18 +22,6 @@ TIMEOUT_S = 2.0
 """Deadline of one read or write, in seconds."""
 VALUE_BYTES = 256
 """More bytes than a register's value ever has."""
-
-
-class RegisterClient(Protocol):
-    """What the workload needs from `ConfmanClient`."""
-
-    def attempt_put(
-        self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2.0
-    ) -> Awaitable[WriteAttempt]:
-        """Write once and return the outcome; never raises except when cancelled."""
-
-    def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[Entry | None]:
-        """Read once; raises ClusterError."""
 
 
 def register_key(run_id: str, number: int) -> str:
@@ -61,7 +49,7 @@ class RegisterWorkload:
 
     def __init__(
         self,
-        client: RegisterClient,
+        client: ConfmanClient,
         nodes: Sequence[str],
         writers_nodes: Callable[[], Sequence[str]],
         report: Callable[[Operation], None],

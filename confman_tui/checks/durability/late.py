@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from confman_tui.checks.durability.node_reader import NodeReader, Reader
 from confman_tui.checks.durability.rules import KeyState, broken_key
-from confman_tui.checks.durability.slices import CHUNK, Slice, slices_of
+from confman_tui.checks.durability.slices import Slice, paced, slices_of
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
@@ -66,9 +66,7 @@ class LateWrites:
         self._payload_bytes = max(self._payload_bytes, payload_bytes)
         self._entries = max(self._entries, entries_before + log.count())
         for namespace in log.namespaces:
-            for number, write in enumerate(log.writes(namespace, WriteOutcome.REFUSED, WriteOutcome.NOT_SENT)):
-                if number % CHUNK == 0:
-                    await asyncio.sleep(0)
+            async for write in paced(log.writes(namespace, WriteOutcome.REFUSED, WriteOutcome.NOT_SENT)):
                 if write.kind is Kind.DELETE:  # it has no value that could appear
                     continue
                 # the field of the node holds the run, so that a phantom can be attributed to it
@@ -106,20 +104,12 @@ class LateWrites:
     async def _read_slice(
         self, reader: NodeReader, work: Slice, configured: Sequence[str], reading: LateReading
     ) -> None:
-        wanted, found = tuple(work.demands), dict[str, BrokenKey]()
-        seen: dict[str, dict[str, int]] = {node: {} for node in reader.nodes}
-        await asyncio.gather(*(reader.read(work, node, wanted, seen[node]) for node in seen))
-        for number, key in enumerate(wanted):
-            if number % CHUNK == 0:
-                await asyncio.sleep(0)
-            shown = {node: work.demands[key].see(found_on[key]) for node, found_on in seen.items() if key in found_on}
+        await asyncio.gather(*(reader.read(work, node, work.demands) for node in reader.nodes))
+        async for key, demand in paced(work.demands.items()):
+            shown = {node: demand.see(digest) for node, digest in work.shown(key, work.seen).items()}
             name = f"{work.namespace}/{key}"
             if KeyState.PHANTOM in shown.values() and name not in self._known:
                 self._known.add(name)
-                found[key] = broken_key(work.namespace, key, Breach.LATE_PHANTOM, configured, shown)
+                broken = broken_key(work.namespace, key, Breach.LATE_PHANTOM, configured, shown)
+                reading.found.setdefault(demand.write.node, []).append(broken)
             reading.read += bool(shown) and all(node in shown for node in reader.nodes)
-        for number, write in enumerate(self._log.writes(work.namespace) if found else ()):
-            if number % CHUNK == 0:
-                await asyncio.sleep(0)
-            if (broken := found.pop(write.key, None)) is not None:
-                reading.found.setdefault(write.node, []).append(broken)

@@ -7,13 +7,13 @@ A node that stays unreadable is given up; a stop ends all reading soon.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import aclosing, suppress
 from functools import partial
 from typing import Protocol, TypeVar
 
 from confman_tui.checks.durability.slices import Slice
-from confman_tui.clients.api import RETRYABLE
+from confman_tui.clients.api import RETRYABLE, Entry
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import ClusterError
@@ -40,19 +40,11 @@ _T = TypeVar("_T")
 class Reader(Protocol):
     """What `NodeReader` needs from `ConfmanClient`."""
 
-    def each_entry(self, node: str, namespace: str) -> AsyncGenerator[_Entry, None]:
+    def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]:
         """All entries of a namespace, one after another."""
 
-    def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[_Entry | None]:
+    def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[Entry | None]:
         """One entry, or None; an error if its value has more than ``value_bytes`` bytes."""
-
-
-class _Entry(Protocol):
-    @property
-    def key(self) -> str: ...
-
-    @property
-    def value(self) -> str: ...
 
 
 class _GivenUpError(Exception):
@@ -62,22 +54,8 @@ class _GivenUpError(Exception):
 class NodeReader:
     """Reads from the nodes that were not given up."""
 
-    def __init__(
-        self,
-        client: Reader,
-        nodes: Sequence[str],
-        payload_bytes: int,
-        stop: asyncio.Event,
-        on_found: Callable[[int], None] = lambda count: None,
-    ) -> None:
-        """
-        Args:
-            client: asks the nodes.
-            nodes: base URLs of those to read.
-            payload_bytes: size of the values, which affects the choice between listing and single reads.
-            stop: set to end early.
-            on_found: called with the number of keys of the present slice read from the first node so far.
-        """
+    def __init__(self, client: Reader, nodes: Sequence[str], payload_bytes: int, stop: asyncio.Event) -> None:
+        """``payload_bytes``, the size of the values, affects the choice between listing and single reads."""
         self.nodes = list(nodes)
         """The nodes that were not given up."""
         self.given_up: dict[str, str] = {}
@@ -85,7 +63,8 @@ class NodeReader:
         self._client = client
         self._payload = payload_bytes
         self._stop = stop
-        self.on_found = on_found
+        self.on_found: Callable[[int], None] = lambda count: None
+        """Called with the number of keys of the current slice that were read from the first node so far."""
         self._turns = asyncio.Semaphore(CONCURRENCY)
 
     @property
@@ -98,10 +77,10 @@ class NodeReader:
         with suppress(StoppedError):
             await unless_stopped(asyncio.gather(*reads), self._stop)
 
-    async def read(self, work: Slice, node: str, keys: Sequence[str], seen: dict[str, int]) -> None:
+    async def read(self, work: Slice, node: str, keys: Collection[str]) -> None:
         """Read the keys from one node and note their digests; incomplete if the node is given up or reading is
         stopped."""
-        entries = work.others + len(work.demands)
+        entries, seen = work.entries, work.seen.setdefault(node, {})
         bulk = entries * self._payload <= LISTING_BYTES and self._payload < BLOB_BYTES
         try:
             if bulk and len(keys) * LISTED_PER_READ >= entries:
@@ -113,7 +92,7 @@ class NodeReader:
         except _GivenUpError:
             return
 
-    async def _list(self, work: Slice, node: str, keys: Sequence[str], seen: dict[str, int]) -> set[str]:
+    async def _list(self, work: Slice, node: str, keys: Collection[str], seen: dict[str, int]) -> set[str]:
         """Notes the keys found in one node's listing, and returns the missing ones. Ends early after a stop."""
         absent, found = set(keys), 0
         async with aclosing(self._client.each_entry(node, work.namespace)) as entries:

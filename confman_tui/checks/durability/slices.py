@@ -1,15 +1,16 @@
 """Divides the recorded writes into slices of a namespace for verification, with the requirements of each key.
 
-Ledgers have millions of writes, so this yields to the event loop now and then.
+Logs have millions of writes, so this yields to the event loop now and then.
 """
 
 from __future__ import annotations
 
 import asyncio
 import random
-from collections.abc import AsyncGenerator, Iterable, Mapping
-from dataclasses import dataclass
+from collections.abc import AsyncGenerator, Collection, Iterable
+from dataclasses import dataclass, field
 from itertools import chain
+from typing import TypeVar
 
 from confman_tui.checks.durability.rules import Demand, demand
 from confman_tui.history.log import OperationLog
@@ -24,14 +25,35 @@ CHUNK = 500
 """Number of keys after which to yield to the event loop."""
 
 
+_T = TypeVar("_T")
+
+
+async def paced(items: Iterable[_T]) -> AsyncGenerator[_T, None]:
+    """The items, with a turn for the event loop now and then."""
+    for number, item in enumerate(items):
+        if number % CHUNK == 0:
+            await asyncio.sleep(0)
+        yield item
+
+
 @dataclass(frozen=True, slots=True)
 class Slice:
-    """Keys of one namespace that are read together, with their requirements."""
+    """Keys of one namespace that are read together, with their requirements and what was read."""
 
     namespace: str
-    demands: Mapping[str, Demand]
-    others: int
-    """Estimated number of other entries in the namespace."""
+    entries: int
+    """Estimated number of keys in the whole namespace."""
+    demands: dict[str, Demand] = field(default_factory=dict)
+    seen: dict[str, dict[str, int]] = field(default_factory=dict)
+    """The latest digests, by node and key."""
+
+    def shown(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
+        """The key's digest on those of the nodes from which it was read."""
+        return {node: self.seen[node][key] for node in nodes if key in self.seen.get(node, ())}
+
+    def wrong(self, node: str) -> list[str]:
+        """The keys that are missing or wrong on a node."""
+        return [key for key, digest in self.seen.get(node, {}).items() if self.demands[key].violated_by(digest)]
 
 
 def choose(log: OperationLog, sample: int) -> dict[str, set[int]]:
@@ -56,41 +78,24 @@ def choose(log: OperationLog, sample: int) -> dict[str, set[int]]:
 
 
 async def slices_of(
-    log: OperationLog, namespace: str, positions: Iterable[int] | None, others: int
+    log: OperationLog, namespace: str, positions: Collection[int] | None, others: int
 ) -> AsyncGenerator[Slice, None]:
     """The requirements of one namespace's writes, in slices of at most `SLICE_KEYS` keys, because millions at once
     would need gigabytes. All writes of one key are in the same slice."""
     several, repeats = await _written_again(log, namespace)
-    entries = others + log.count(namespace) - repeats
-    chosen: set[str] | None = None
+    work = Slice(namespace, others + log.count(namespace) - repeats)
+    chosen = None
     if positions is not None:
-        wanted = frozenset(positions)
-        chosen = set()
-        for position, write in enumerate(log.writes(namespace)):
-            if position % CHUNK == 0:
-                await asyncio.sleep(0)
-            if position in wanted:
-                chosen.add(write.key)
-    demands: dict[str, Demand] = {}
-    for number, (key, writes) in enumerate(several.items()):
-        if number % CHUNK == 0:
-            await asyncio.sleep(0)
-        if chosen is None or key in chosen:
-            demands[key] = demand(writes)
-        if len(demands) >= SLICE_KEYS:
-            yield Slice(namespace, demands, entries - len(demands))
-            demands = {}
-    for number, write in enumerate(log.writes(namespace)):
-        if number % CHUNK == 0:
-            await asyncio.sleep(0)
-        if write.key in several or (chosen is not None and write.key not in chosen):
-            continue
-        demands[write.key] = demand((write,))
-        if len(demands) >= SLICE_KEYS:
-            yield Slice(namespace, demands, entries - len(demands))
-            demands = {}
-    if demands:
-        yield Slice(namespace, demands, entries - len(demands))
+        chosen = {write.key async for place, write in paced(enumerate(log.writes(namespace))) if place in positions}
+    once = ([] if write.key in several else [write] for write in log.writes(namespace))
+    async for writes in paced(chain(several.values(), once)):
+        if writes and (chosen is None or writes[0].key in chosen):
+            work.demands[writes[0].key] = demand(writes)
+        if len(work.demands) >= SLICE_KEYS:
+            yield work
+            work = Slice(namespace, work.entries)
+    if work.demands:
+        yield work
 
 
 async def _written_again(log: OperationLog, namespace: str) -> tuple[dict[str, list[Operation]], int]:
@@ -101,9 +106,7 @@ async def _written_again(log: OperationLog, namespace: str) -> tuple[dict[str, l
     """
     bits = 1 << max(10, (32 * log.count(namespace)).bit_length())
     bitmap, again = bytearray(bits >> 3), set[str]()
-    for number, write in enumerate(log.writes(namespace)):
-        if number % CHUNK == 0:
-            await asyncio.sleep(0)
+    async for write in paced(log.writes(namespace)):
         place = hash(write.key) & (bits - 1)
         mask = 1 << (place & 7)
         if bitmap[place >> 3] & mask:
@@ -113,9 +116,7 @@ async def _written_again(log: OperationLog, namespace: str) -> tuple[dict[str, l
     del bitmap
     found: dict[str, list[Operation]] = {key: [] for key in again}
     repeats = -len(again)
-    for number, write in enumerate(log.writes(namespace) if again else ()):
-        if number % CHUNK == 0:
-            await asyncio.sleep(0)
+    async for write in paced(log.writes(namespace) if again else ()):
         if (writes := found.get(write.key)) is not None:
             repeats += 1
             if write.ok:  # a hot key has millions of writes, nearly all replaced by later ones

@@ -9,17 +9,16 @@ node has it; a certainly refused one is then a phantom.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import aclosing
 from dataclasses import replace
 from typing import Literal, Protocol
 
-from confman_tui.checks.durability.amiss import Amiss
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.node_reader import PAUSES_S, NodeReader, Reader
 from confman_tui.checks.durability.read_back import read_back_operations
 from confman_tui.checks.durability.rules import VerificationCounts
-from confman_tui.checks.durability.slices import CHUNK, SLICE_KEYS, Slice, choose, slices_of
+from confman_tui.checks.durability.slices import SLICE_KEYS, Slice, choose, paced, slices_of
 from confman_tui.clients.leader_requests import Progress
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import Clock, now
@@ -82,7 +81,7 @@ async def verify(
         mode: ``all`` writes; a ``sample``; or ``off``.
         sample: with mode ``sample``, how many acknowledged writes, and at most how many others, are chosen at random.
         payload_bytes: size of the values, for the choice above.
-        entries_before: entries of the cluster beside the booked ones, for the choice above.
+        entries_before: entries of the cluster beside the logged ones, for the choice above.
         progress: called with the number of checked keys and their total.
         stop: set to end early with partial results.
         reread_s: how long a node must be in step for a difference to be permanent, in seconds.
@@ -144,65 +143,60 @@ class _ReadBack:
         self._reread_s = reread_s
         self._wait_s = wait_s
         self._progress = progress
-        self._amiss = Amiss()
+        self._amiss: dict[str, Slice] = {}
+        """By namespace, the keys that were missing or wrong on a node and will be read again."""
+        self._first: dict[tuple[str, str], list[str]] = {}
+        """For each of them, those nodes."""
         self._late: dict[str, str] = {}
         """Nodes with missing writes while they were behind, with the reason why they were."""
         self._reported = 0
         reader.on_found = lambda found: self._report(self._done + found)
 
     @property
-    def over(self) -> bool:
-        """Whether it was stopped, or no node is left to read from."""
-        return self._reader.over
-
-    @property
     def _done(self) -> int:
-        return self.counts.checked + len(self._amiss)
+        return self.counts.checked + len(self._first)
 
     async def check_all(self, log: OperationLog, chosen: Mapping[str, Collection[int]] | None, others: int) -> None:
         """Reads the writes of all namespaces, or only those at the chosen positions."""
         for namespace in log.namespaces:
-            if self.over:
+            if self._reader.over:
                 return
-            positions: Iterable[int] | None = None if chosen is None else chosen.get(namespace, frozenset())
+            positions = None if chosen is None else chosen.get(namespace, ())
             async with aclosing(slices_of(log, namespace, positions, others)) as works:
                 async for work in works:
                     await self.check(work)
-                    if self.over:
+                    if self._reader.over:
                         return
 
     async def check(self, work: Slice) -> None:
         """Reads one slice from all nodes and counts the correct keys; the others are left for `settle`."""
-        reader, wanted = self._reader, tuple(work.demands)
-        seen: dict[str, dict[str, int]] = {node: {} for node in reader.nodes}
-        await reader.all(reader.read(work, node, wanted, seen[node]) for node in seen)
-        for number, key in enumerate(wanted):
-            if number % CHUNK == 0:
-                await asyncio.sleep(0)
-            shown = {node: seen[node][key] for node in reader.nodes if key in seen[node]}
-            # After a stop within a slice, keys that were not read from all nodes are not judged.
+        reader = self._reader
+        await reader.all(reader.read(work, node, work.demands) for node in reader.nodes)
+        async for key, demand in paced(work.demands.items()):
+            shown = work.shown(key, reader.nodes)
+            # After a stop within a slice, keys that were not read from all nodes are not checked.
             if not shown or len(shown) != len(reader.nodes):
                 continue
-            demand = work.demands[key]
-            if any(map(demand.violated_by, shown.values())):
-                self._amiss.add(work, key, shown)
+            if wrong := [node for node, digest in shown.items() if demand.violated_by(digest)]:
+                again = self._amiss.setdefault(work.namespace, Slice(work.namespace, work.entries))
+                again.demands[key], self._first[work.namespace, key] = demand, wrong
+                for node, digest in shown.items():
+                    again.seen.setdefault(node, {})[key] = digest
             else:
                 self._count(work, key, shown)
         self._report(self._done)
-        if len(self._amiss) >= SLICE_KEYS:
+        if len(self._first) >= SLICE_KEYS:
             await self.settle()
 
     async def settle(self) -> None:
         """Reads all missing or wrong keys again and counts them. This is done for all slices together, so that a node
         that lags in hundreds of namespaces does not cost 5 s for each. Keys that were not read again because of a stop
         are not counted."""
-        amiss, self._amiss = self._amiss, Amiss()
-        late = await self._read_again(amiss)
-        for number, (work, key, first) in enumerate(amiss.keys()):
-            if number % CHUNK == 0:
-                await asyncio.sleep(0)
-            demand = work.demands[key]
-            shown = amiss.shown(work, key, self._reader.nodes)
+        amiss, firsts, self._amiss, self._first = self._amiss, self._first, {}, {}
+        late = await self._read_again(amiss.values())
+        async for (namespace, key), first in paced(firsts.items()):
+            work = amiss[namespace]
+            demand, shown = work.demands[key], work.shown(key, self._reader.nodes)
             wrong = [node for node, digest in shown.items() if demand.violated_by(digest)]
             if not shown or (wrong and late is None):
                 continue
@@ -221,7 +215,7 @@ class _ReadBack:
         shown = {node: demand.see(digest) for node, digest in digests.items()}
         self.counts.count(work.namespace, key, demand, shown, behind, healed=healed)
 
-    async def _read_again(self, amiss: Amiss) -> dict[str, str] | None:
+    async def _read_again(self, amiss: Collection[Slice]) -> dict[str, str] | None:
         """Repeats the reads, with growing pauses, until all keys are correct or their nodes are settled: in step for 5
         s without interruption, or behind and no longer waited for. Returns the nodes that are behind, with the reason;
         None if it was stopped before."""
@@ -230,9 +224,9 @@ class _ReadBack:
         since: dict[str, float] = {}
         differs_for_good = set[str]()
         while not reader.over:
-            wrong = await amiss.wrong(reader.nodes)
+            wrong = {node for node in reader.nodes if any(work.wrong(node) for work in amiss)}
             at, late, left = loop.time(), dict[str, str](), dict[str, float]()
-            for node in wrong.keys() - differs_for_good:
+            for node in wrong - differs_for_good:
                 if why := self._standing.why_behind(node):
                     since.pop(node, None)
                     if at < until and self._standing.worth_waiting(node):
@@ -246,7 +240,8 @@ class _ReadBack:
             if not left:
                 return late
             await reader.pause(min(next(pauses, PAUSES_S[-1]), *left.values()))
-            await reader.all(amiss.read(reader, node, wrong[node]) for node in left)
+            for work in amiss:
+                await reader.all(reader.read(work, node, keys) for node in left if (keys := work.wrong(node)))
         return None
 
     def _report(self, done: int) -> None:
@@ -277,7 +272,7 @@ class _ReadBack:
 
     @property
     def _unread(self) -> int:
-        return max(0, self.total - self.counts.checked) if self.over else 0
+        return max(0, self.total - self.counts.checked) if self._reader.over else 0
 
     def _notes(self, found: Verification) -> list[str]:
         """Remarks for the user besides the counts."""

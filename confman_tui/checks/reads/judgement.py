@@ -21,7 +21,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
 from confman_tui.cluster.elections import Fault
@@ -205,9 +205,7 @@ class Register:
         self._largest = 0
         self._by_value: dict[int, Operation] = {}
         self._kept: list[Operation] = []
-        # One writer, one write after another: values and ends ascend together.
-        self._ends: list[float] = []
-        self._values: list[int] = []
+        """The acknowledged writes. There is one writer, so their values and ends ascend together."""
         self._seen: dict[str, int] = {}
         """The largest value that each client has read."""
 
@@ -217,32 +215,35 @@ class Register:
         self._largest = write.value
         if write.outcome is WriteOutcome.ACKNOWLEDGED:
             self._kept.append(write)
-            self._ends.append(write.end)
-            self._values.append(write.value)
 
     def broken_by(self, read: Operation, faults: Sequence[Fault]) -> StaleRead | None:
         """The guarantee that a read broke, or None. Reads of one client must come in order, each after the writes that
         ended before it began."""
-        if not self._may_be(read):
-            return self._stale(read, 0, (Promise.WRITTEN,), faults, None)
-        broke = []
-        overwriting = self._overwritten_by(read.value, read.start)
+        client, overwriting, seen = reader_name(read), None, 0
+        broke = [Promise.WRITTEN]
+        if self._may_be(read):
+            overwriting, seen = self._overwritten_by(read.value, read.start), self._seen.get(client, 0)
+            self._seen[client] = max(seen, read.value)
+            broke = [] if overwriting is None else [Promise.FRESH]
+            broke += [Promise.READ_YOUR_WRITES] if broke and read.client == WRITER else []
+            broke += [Promise.MONOTONIC] if read.value < seen and self._is_settled(read.value) else []
+        if not broke:
+            return None
+        place = bisect_left(self._kept, read.start, key=lambda write: write.end)
+        newest = max(seen, self._kept[place - 1].value if place else 0)
+        value = 0 if read.value == GARBAGE else read.value
+        stale = StaleRead(read.key, client, read.node, read.start, value, newest, tuple(broke))
         if overwriting is not None:
-            broke.append(Promise.FRESH)
-            if read.client == WRITER:
-                broke.append(Promise.READ_YOUR_WRITES)
-        before = self._seen.get(reader_name(read), 0)
-        if read.value < before and self._is_settled(read.value):
-            broke.append(Promise.MONOTONIC)
-        self._seen[reader_name(read)] = max(before, read.value)
-        return self._stale(read, before, tuple(broke), faults, overwriting) if broke else None
+            half = (overwriting.end - overwriting.start) / 2
+            stale = replace(stale, age_s=read.start - overwriting.end + half, uncertainty_s=half)
+        return replace(stale, fault=_fault_behind(read, faults), ready=read.revision != NOT_READY)
 
     def _overwritten_by(self, value: int, before: float) -> Operation | None:
         """The write that certainly replaced this value, acknowledged before this moment."""
         if not self._is_settled(value):
             return None
-        place = bisect_right(self._values, value)
-        return self._kept[place] if place < len(self._kept) and self._ends[place] < before else None
+        place = bisect_right(self._kept, value, key=lambda write: write.value)
+        return self._kept[place] if place < len(self._kept) and self._kept[place].end < before else None
 
     def _is_settled(self, value: int) -> bool:
         """Whether the value can't reappear after later ones: its write's outcome is known, or it was never written."""
@@ -259,34 +260,6 @@ class Register:
         if write is None:
             return self._live and read.value > self._largest
         return write.outcome is not WriteOutcome.REFUSED and write.start <= read.end
-
-    def _stale(
-        self,
-        read: Operation,
-        seen: int,
-        broke: tuple[Promise, ...],
-        faults: Sequence[Fault],
-        overwriting: Operation | None,
-    ) -> StaleRead:
-        place = bisect_left(self._ends, read.start)
-        newest = self._values[place - 1] if place else 0
-        age_s, uncertainty_s = None, 0.0
-        if overwriting is not None:
-            half = (overwriting.end - overwriting.start) / 2
-            age_s, uncertainty_s = read.start - overwriting.end + half, half
-        return StaleRead(
-            read.key,
-            reader_name(read),
-            read.node,
-            read.start,
-            0 if read.value == GARBAGE else read.value,
-            max(seen, newest),
-            broke,
-            age_s,
-            uncertainty_s,
-            _fault_behind(read, faults),
-            read.revision != NOT_READY,
-        )
 
 
 def _fault_behind(read: Operation, faults: Sequence[Fault]) -> Fault | None:

@@ -88,10 +88,8 @@ class Monitor:
     """Periods without writes that ended since the last run began."""
     metrics: MetricsHistory
     """The nodes' own metrics, if they have any."""
-    on_register: Callable[[Operation], None]
+    register_listeners: list[Callable[[Operation], None]]
     """Called with each finished operation on a register; must return at once."""
-    on_return: Callable[[Operation], None]
-    """The same for operations that check whether a returned node has caught up."""
     _worst_lag_s = 0.0
     _stood_still = (0.0, 0.0)
     """From when to when this process last did not run for a noticeable time."""
@@ -138,11 +136,10 @@ class Monitor:
             on_mode=self._on_mode,
             clock=clock,
             on_register=self._on_register,
-            on_return=lambda operation: self.on_return(operation),
             on_scrape=self._on_scrape,
             on_members=self._on_members,
         )
-        self.on_register = self.on_return = lambda operation: None
+        self.register_listeners = []
         self._untrusted = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._changed = asyncio.Event()
@@ -297,8 +294,8 @@ class Monitor:
     # -- what comes in
 
     def _on_register(self, operation: Operation) -> None:
-        self.on_register(operation)
-        self.on_return(operation)
+        for listener in self.register_listeners:
+            listener(operation)
 
     def _on_members(self, read: MembersRead) -> None:
         assert read.membership is not None

@@ -69,7 +69,8 @@ class IncidentTracker:
         self.elections: list[Election] = []
         """All measured on this cluster, with their latest figures."""
         self._returns = ReturnMeter(monitor.book.stream)
-        monitor.listener, monitor.on_return = self, self._on_register
+        monitor.listener = self
+        monitor.register_listeners.append(self._on_register)
         self.tracker = FaultTracker(monitor, injector, self._returns, emit)
         self.returns: list[NodeReturn] = []
         """All measured on this cluster, with their latest figures."""

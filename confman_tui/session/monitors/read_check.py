@@ -56,7 +56,8 @@ class ReadCheck:
         self._first: StaleRead | None = None
         self._stale_at = float("-inf")
         self._emitting: asyncio.TimerHandle | None = None
-        self._on = False
+        self._on, self._run_id = False, ""
+        monitor.register_listeners.append(self._take)
 
     def begin(self, scenario: str) -> None:
         """Start the registers if this scenario's reads are checked."""
@@ -65,8 +66,8 @@ class ReadCheck:
         self._registers.clear()
         self._stale_at = float("-inf")
         if self._on:
-            self._monitor.on_register = self._take
-            self._monitor.observer.start_registers(secrets.token_hex(4))
+            self._run_id = secrets.token_hex(4)
+            self._monitor.observer.start_registers(self._run_id)
 
     async def stop(self) -> bool:
         """Stop the registers and log their last operations; returns whether they were running."""
@@ -84,7 +85,8 @@ class ReadCheck:
             self._monitor.observer.drop_registers()
 
     def _take(self, operation: Operation) -> None:
-        if not self._on:
+        # other registers measure a recovery, or belong to an aborted run
+        if not self._on or self._run_id not in operation.key:
             return
         if operation.kind is Kind.REGISTER_WRITE:
             self._registers[operation.key].add(operation)

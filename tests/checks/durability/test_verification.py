@@ -413,7 +413,7 @@ def test_slices_hold_each_key_once_with_all_its_writes(writes, size, positions):
     found = [(key, demanded) for work in works for key, demanded in work.demands.items()]
     assert len(found) == len(dict(found)), "each key once"
     assert dict(found) == {key: demand(by_key[key]) for key in wanted}
-    assert all(work.others + len(work.demands) == 100 + len(by_key) for work in works)
+    assert all(work.entries == 100 + len(by_key) for work in works)
 
 
 outcomes = st.sampled_from(list(WriteOutcome)[:3])

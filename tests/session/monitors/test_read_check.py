@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
+from msgspec import structs
 
 from confman_tui.checks.reads.finding import check_reads, reads_finding
 from confman_tui.checks.reads.judgement import Promise, ReadsVerdict
@@ -36,7 +36,11 @@ class Registers:
         self.stopped = 0
         self.book = HistoryRecorder()
         self.view = ClusterView(1.0, (NodeView(A, NodeState.LEADER), NodeView(B, NodeState.NOT_READY)), A, 1)
-        self.on_register: Callable[[Operation], None] = lambda operation: None
+        self.register_listeners = []
+
+    def on_register(self, operation):
+        for key in (f"register-{self.run_ids[-1]}-0", "register-of-another-run"):
+            self.register_listeners[0](structs.replace(operation, key=key))
 
     @property
     def observer(self):
