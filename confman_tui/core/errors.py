@@ -35,7 +35,7 @@ EXIT_CODES = {
     EXIT_WORKERS: "a worker did not start, did not join or was lost: the results are invalid",
     EXIT_WORSE: "compare --fail-on worse: a metric is worse",
     EXIT_THRESHOLD: "a threshold (--threshold) failed, or there was no data to check it against",
-    EXIT_UNEXPLAINED_READ: "--check-reads strict: the history is not linearizable",
+    EXIT_UNEXPLAINED_READ: "--check-reads strict, check: the history is not linearizable",
     EXIT_UNJUDGED: "acknowledged writes could not be checked: stopped, nodes gone, or none acknowledged",
     EXIT_UNWRITTEN: "results could not be written",
     EXIT_LEFT: "benchmark data could not be removed from the cluster",

@@ -33,12 +33,14 @@ from typing import Any, NamedTuple, TextIO
 
 import psutil
 
+from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.log import RECORD, OperationLog
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.results.files.history_file import save_history
 from confman_tui.settings.workload import Workload
 from tests.support.operations import put
 
-BOUND_MB = 250
+BOUND_MB = 150
 SHARES = {"reads": 0.0, "mixed": 0.2, "writes": 1.0}
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
 NAMESPACES = tuple(f"bench-small-{number:03d}" for number in range(5))
@@ -288,6 +290,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
                 stop=stop, progress=lambda done, _: stop.set() if done >= verified else None, clock=clock,
             )  # fmt: skip
             used["checked"], used["lost"] = verification.checked, verification.lost
+        save_history(Path(folder), RunHistory(log))
         result = run.save(run.result(verification, ()))
         json.dumps(json_document(cluster.summary(), "small", [result]))
         results_table([result])
@@ -333,7 +336,7 @@ def main() -> int:
             raise SystemExit(done.stderr)
         used = json.loads(done.stdout)
         kept = "kept" if used["peak"] <= BOUND_MB else "BROKEN"
-        broken = broken or (kept != "kept" and kind != "writes")
+        broken = broken or kept != "kept"
         print(
             f"{kind:<7} {used['requests']:>11,} requests  {used['writes']:>11,} writes  log {used['log']:4.0f} MB"
             f"  before {used['before']:4.0f}  run's peak {used['peak_run']:4.0f}  with verification and files"

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from urllib.parse import urlsplit
 
+from confman_tui.checks.fault_context import host
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.finding import Bar, Evidence
 from confman_tui.history.operation import Operation
@@ -45,7 +45,7 @@ class Violations:
             how = "refused" if one.breach is Breach.PHANTOM else "acknowledged"
             when = f"{one.first - history.started:.2f} to {one.last - history.started:.2f} s into the run"
             cause = _nearest_cause(one, history)
-            notes.append(f"{what}: {how} by {_name(one.node)} {when}; {_relation(one, cause)}.")
+            notes.append(f"{what}: {how} by {host(one.node)} {when}; {_relation(one, cause)}.")
             bars += [Bar(one.node, one.first, one.last, what, violation=True), *filter(None, [cause])]
         if more := periods[_MOST_PERIODS:]:
             notes.append(f"{sum(one.count for one in more):,} more in {len(more):,} later periods.")
@@ -77,8 +77,4 @@ def _relation(period: _Period, cause: Bar | None) -> str:
     if cause is None:
         return "no fault was injected and no election seen"
     gap_s = cause.start - period.last
-    return f"the last {abs(gap_s):.2f} s {'before' if gap_s >= 0 else 'after'} the {cause.label} of {_name(cause.lane)}"
-
-
-def _name(node: str) -> str:
-    return urlsplit(node).netloc or node or "an unknown node"
+    return f"the last {abs(gap_s):.2f} s {'before' if gap_s >= 0 else 'after'} the {cause.label} of {host(cause.lane)}"

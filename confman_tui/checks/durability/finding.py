@@ -27,7 +27,9 @@ def durability_finding(v: Verification) -> Finding:
     elif v.judged:
         finding = Finding(CHECK, Status.WARNING if v.stale or v.without else Status.PASSED, f"0 lost ({counts}){note}")
     else:
-        return Finding(CHECK, Status.WARNING, v.note or "no acknowledged write to check")
+        return Finding(
+            CHECK, Status.WARNING, v.note or ("no acknowledged write to check" if v.asked else "not verified")
+        )
     names = ("acknowledged", "checked", "lost", "diverged", "phantom")
     return replace(finding, metrics={name: getattr(v, name) for name in names})
 

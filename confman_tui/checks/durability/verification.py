@@ -165,6 +165,7 @@ class _ReadBack:
             async with aclosing(slices_of(log, namespace, positions, others)) as works:
                 async for work in works:
                     await self.check(work)
+                    del work  # or two slices would be in memory while the next one is built
                     if self._reader.over:
                         return
 

@@ -41,6 +41,6 @@ def unexplained(
         *[one for one in effective if one.end >= culprit.start][:_MOST_CONCURRENT],
     }
     bars = (Bar(one.node, one.start, one.end, label(one), one == culprit) for one in shown)
-    register = f"register {culprit.key}" if culprit.key else "the register"
+    register = f"key {culprit.key}" if culprit.key else "the register"
     note = f"No order of the operations explains {label(culprit)}: {register} can't have held {value_text(seen)} then."
     return Evidence((note,), tuple(sorted(bars, key=lambda bar: (bar.start, bar.lane))))

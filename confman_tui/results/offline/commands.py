@@ -104,8 +104,13 @@ def export_history(settings: Settings) -> tuple[str, int]:
 
 
 def _as_registers(log: OperationLog) -> Iterator[Operation]:
-    """The registers, and each written key as one more: its writes, then its read-back as a read."""
+    """The registers, and each counter and written key as one more, with its final value as a read."""
     yield from log.of(Kind.REGISTER_READ, Kind.REGISTER_WRITE)
+    yield from log.of(Kind.CAS)
+    for listing in log.of(Kind.LIST):
+        finals = {read.key: read.value for read in log.of(Kind.GET, namespace=listing.namespace)}
+        for key in sorted({swap.key for swap in log.of(Kind.CAS, namespace=listing.namespace)}):
+            yield replace(listing, kind=Kind.REGISTER_READ, key=key, value=finals.get(key, 0))
     for write in log.of(*READ_BACK):
         yield replace(write, kind=Kind.REGISTER_WRITE, value=write.value & _EXACT)
     for wanted, reads in read_back_keys(log):

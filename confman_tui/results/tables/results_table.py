@@ -23,6 +23,7 @@ from confman_tui.results.tables.sentences import (
     open_loop_notes,
     opening_line,
     payload_note,
+    read_back_note,
     redirect_notes,
     store_lines,
     timeout_note,
@@ -95,6 +96,7 @@ def _notes(results: Sequence[ScenarioResult]) -> list[str]:
         words = [
             users_note(result),
             payload_note(result),
+            read_back_note(result),
             timeout_note(result),
             away_note(result),
             *nodes_notes(result),

@@ -195,3 +195,13 @@ def store_lines(results: Sequence[ScenarioResult]) -> list[str]:
     if True in ways:
         lines.append("demo cluster: acknowledged writes are fsynced on a majority (--demo-fsync)")
     return lines
+
+
+def read_back_note(result: ScenarioResult) -> str:
+    """Why the durability check counts other writes than the table; empty if it does not."""
+    v, counted = result.verification, result.outcome.writes_ok
+    if v is None:
+        return "writes not verified" * bool(counted)
+    warm = v.acknowledged - v.by_probe - counted if result.warmup_s and not result.repeats else 0
+    more = [f"{count:,} of the {whose}" for count, whose in ((v.by_probe, "probe"), (warm, "warm-up")) if count > 0]
+    return f"the acknowledged writes include {' and '.join(more)}" * bool(more)
