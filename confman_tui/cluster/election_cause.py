@@ -20,7 +20,7 @@ from itertools import pairwise
 
 from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.history.write_verdict import majority
+from confman_tui.core.quorum import quorum_of
 
 GONE_S = 1.0
 """A node that gave no answer for this long had stopped answering. This is the shortest usual election timeout: a
@@ -158,7 +158,7 @@ def judge(known: Evidence) -> Judgement:
     if own.gone:
         return Judgement(ElectionCause.NODE_GONE, f"the old leader {_silence_words(known, own)}")
     away = sum(silence is not None and silence.gone and not _wrote(known, silence) for silence in silences.values())
-    if known.nodes - away < majority(known.nodes):
+    if known.nodes - away < quorum_of(known.nodes):
         words = f"{away} of {known.nodes} nodes did not answer: the old leader had no majority"
         return Judgement(ElectionCause.NODE_GONE, words)
     if own.seconds >= GONE_S:

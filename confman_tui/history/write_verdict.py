@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+from confman_tui.core.quorum import quorum_of
+
 
 @dataclass(frozen=True, slots=True)
 class UnreadNode:
@@ -91,7 +93,7 @@ class Verification:
     @property
     def majority_read(self) -> bool:
         """Whether a majority of the configured nodes was read, as far as known."""
-        return self.nodes_read >= majority(self.nodes) or not self.nodes
+        return self.nodes_read >= quorum_of(self.nodes) or not self.nodes
 
     @property
     def judged(self) -> bool:
@@ -115,8 +117,3 @@ class Verification:
     def passed(self) -> bool:
         """True if there were writes to judge, and none was lost, diverged or appeared from nowhere."""
         return self.judged and not self.failed
-
-
-def majority(nodes: int) -> int:
-    """The least number of nodes that is more than half of them."""
-    return nodes // 2 + 1

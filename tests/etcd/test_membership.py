@@ -134,7 +134,7 @@ def test_the_only_given_member_is_replaced_during_a_run(tmp_path):
     verification = row["verification"]
     assert verification["judged"]
     assert (verification["lost"], verification["nodes_read"], verification["nodes"]) == (0, 3, 3)
-    assert "n4 promoted to voter" in next(tmp_path.rglob("report.html")).read_text()
+    assert "n4 promoted to voter" in next(tmp_path.rglob("*.html")).read_text()
 
 
 def test_a_watch_reports_a_replacement_at_the_same_address(tmp_path):

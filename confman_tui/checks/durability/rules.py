@@ -23,9 +23,10 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from confman_tui.checks.durability.evidence import Violations
+from confman_tui.core.quorum import quorum_of
 from confman_tui.history.operation import NO_VALUE, Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.history.write_verdict import Breach, BrokenKey, Verification, majority
+from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 
 
 class KeyState(Enum):
@@ -118,9 +119,9 @@ def fate_of(nodes: int, shown: Mapping[str, KeyState], behind: Collection[str] =
     """
     good = list(shown.values()).count(KeyState.GOOD)
     if good == len(shown):  # the usual case, which must be fast for a million keys
-        return Fate.KEPT if good >= majority(nodes) else Fate.UNPROVEN
+        return Fate.KEPT if good >= quorum_of(nodes) else Fate.UNPROVEN
     wrong = sum(state is not KeyState.GOOD and node not in behind for node, state in shown.items())
-    if wrong >= majority(nodes):
+    if wrong >= quorum_of(nodes):
         return Fate.LOST
     return Fate.DIVERGED if wrong else Fate.NOT_CAUGHT_UP
 

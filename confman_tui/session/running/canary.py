@@ -37,8 +37,8 @@ async def write_canaries(cluster: Connection, run: ScenarioRun) -> None:
     probe.start()
     try:
         while run.outcome is None:
-            if (leader := monitor.view.leader) is not None:
-                probe.nudge(leader)
+            if (endpoint := monitor.view.write_endpoint) is not None:
+                probe.nudge(endpoint)
             await asyncio.sleep(INTERVAL_S)
     finally:
         await probe.stop()

@@ -7,8 +7,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.checks.durability.rules import Demand, Fate, KeyState, VerificationCounts, fate_of
+from confman_tui.core.quorum import quorum_of
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.history.write_verdict import Breach, majority
+from confman_tui.history.write_verdict import Breach
 from tests.support.operations import put
 
 WRITTEN, REFUSED, STRANGE = 1, 2, 3
@@ -40,7 +41,7 @@ def test_a_verdict_holds_whatever_the_unread_nodes_hold(nodes):
     fate = fate_of(len(nodes), shown, behind)
     possible = holders(nodes)
     lacking = {len(nodes) - count for count in possible}
-    least = majority(len(nodes))
+    least = quorum_of(len(nodes))
     assert (fate is Fate.LOST) == all(count >= least for count in lacking), "a majority lacks it, in every case"
     all_right = all(state is KeyState.GOOD for state in shown.values())
     assert (fate is Fate.KEPT) == (all_right and all(count >= least for count in possible))
@@ -57,7 +58,7 @@ def test_fewer_than_a_majority_never_proves_that_a_write_was_kept_or_lost(
     nodes,
 ):
     shown, behind = shown_and_behind(nodes)
-    if len(shown) < majority(len(nodes)):
+    if len(shown) < quorum_of(len(nodes)):
         assert fate_of(len(nodes), shown, behind) in (Fate.DIVERGED, Fate.NOT_CAUGHT_UP, Fate.UNPROVEN)
 
 
