@@ -6,7 +6,9 @@ and a successor that leads sooner was asked to take over.
 
 from __future__ import annotations
 
-from confman_tui.cluster.election_cause import Evidence
+from itertools import pairwise
+
+from confman_tui.cluster.election_cause import GONE_S, Evidence
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.settings.fault_kinds import ENDS_PROCESS
@@ -45,6 +47,7 @@ def transfer_evidence(known: Evidence, election: Election) -> str:
         return "the old leader handed over and shut down" if served or (quick and not waited) else ""
     own = [poll for poll in polls if poll.node == known.old_leader and poll.sent >= known.stood - known.look_back_s]
     responsive = all(poll.kind is PollKind.ANSWER for poll in own)
+    responsive = responsive and all(later.answered - one.sent < GONE_S for one, later in pairwise(own))
     if quick and responsive and known.joined is not None and (election.without_writes_s or 0.0) < WITHIN_S:
         return "the old leader kept responding and followed its successor at once"
     return ""

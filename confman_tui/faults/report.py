@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from math import inf
 
 from confman_tui.cluster.elections import Election
 from confman_tui.core.errors import EXIT_UNAVAILABLE
@@ -18,7 +19,11 @@ Remedy = Callable[[FaultCycle], str]
 
 
 def check_faults(
-    cycles: Sequence[FaultCycle], skipped: Sequence[str], elections: Sequence[Election], remedy: Remedy
+    cycles: Sequence[FaultCycle],
+    skipped: Sequence[str],
+    elections: Sequence[Election],
+    remedy: Remedy,
+    ended: float = inf,
 ) -> Finding | None:
     """Whether every fault happened and every node came back; None for a run without faults.
 
@@ -26,6 +31,7 @@ def check_faults(
         cycles: the run's faults.
         skipped: a sentence for each fault that was due and never requested.
         elections: the run's elections.
+        ended: when its load ended.
     """
     if not cycles and not skipped:
         return None
@@ -36,6 +42,8 @@ def check_faults(
     # A missing node comes first: it is usually why later faults were skipped.
     problems = [(Status.FAILED, NOT_BACK, left_down_text(one, remedy)) for one in left if failed_to_return(one)]
     missed = [*(no_effect_text(cycle) for cycle in cycles if cycle.effect_at is None), *skipped]
+    late = [cycle for cycle in cycles if cycle.fault.at < ended < cycle.observed.at]
+    missed += [f"{cycle.node} was {DONE[cycle.fault.kind]} only after the load had ended" for cycle in late]
     problems += [(Status.INCONCLUSIVE, NOT_INJECTED, text) for text in missed]
     problems += [(Status.WARNING, brief, text) for brief, text in _warnings(cycles, elections)]
     for cycle in left:

@@ -135,7 +135,7 @@ def test_without_polls_no_cause_is_claimed():
     replay.polls = [poll for poll in replay.polls if not EPOCH + 3.1 < poll.sent < EPOCH + 4.9]
     election = judged(replay)
     assert election.cause is UNKNOWN
-    assert election.evidence.endswith("it was not asked for 2.0 s")
+    assert election.evidence.endswith("it was not polled for 2.0 s")
 
 
 def test_a_leader_that_follows_late_had_been_cut_off():
@@ -189,3 +189,50 @@ def test_no_election_is_called_spurious_whose_old_leader_may_have_been_silent(as
         for n in range(int((last - first) / 0.1)):
             at = max(first + n * 0.1, min(poll.sent for poll in answers))
             assert any(at <= poll.sent and poll.answered <= at + GONE_S for poll in answers), at
+
+
+# On a system whose leaders can hand over
+
+
+def ended_at(seconds):
+    replay = replaced(every=0.05)
+    replay.polls = [
+        Poll(A, poll.sent, poll.answered, PollKind.REFUSED) if poll.node == A and poll.sent >= EPOCH + seconds else poll
+        for poll in replay.polls
+    ]
+    return replay
+
+
+@pytest.mark.parametrize(
+    ("story", "cause"),
+    [
+        (replaced, ElectionCause.TRANSFER),
+        (lambda: ended_at(4.95), ElectionCause.TRANSFER),
+        (lambda: ended_at(4.6), GONE),
+        (lambda: ended_at(3.8), GONE),
+        (lambda: replaced(joins=8.0), UNKNOWN),
+        (lambda: replaced((2.5, {A: None}), (4.5, led_by(A, 1, A)), every=0.1), GONE),
+        (lambda: timeline("spurious"), SPURIOUS),
+    ],
+)
+def test_only_a_change_without_an_election_timeout_is_a_transfer(story, cause):
+    election = judged(with_transfers(story()))
+    assert (election.cause, election.transfer) == (cause, cause is ElectionCause.TRANSFER)
+
+
+def test_a_leader_that_closed_its_port_but_kept_committing_handed_over():
+    replay = with_transfers(ended_at(3.0))
+    replay.writes(EPOCH, EPOCH + 10, 0.05)
+    replay.taken_by = B
+    assert judged(replay).transfer
+
+
+def test_a_leader_that_was_not_polled_for_a_while_is_not_said_to_have_handed_over():
+    replay = with_transfers(replaced())
+    replay.polls = [poll for poll in replay.polls if not EPOCH + 3.1 < poll.sent < EPOCH + 4.7]
+    assert not judged(replay).transfer
+
+
+def with_transfers(replay):
+    replay.transfers = True
+    return replay

@@ -13,6 +13,8 @@ from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.election_meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.cluster.view import ViewMachine
+from confman_tui.faults.log import FaultLog
 from tests.support.replay import DATA, EPOCH, NODES, Replay, answer, cluster, led_by, timeline, trial
 
 A, B, C = NODES
@@ -212,7 +214,7 @@ def test_an_isolated_leader_goes_on_claiming_until_a_higher_term():
 
 def test_agreement_is_not_earlier_than_the_claim_that_it_is_about():
     """A follower's answer that names the new leader may have been asked for before the one that shows the claim."""
-    meter = ElectionMeter(NODES, WriteStream())
+    meter = ElectionMeter(FaultLog(ViewMachine(NODES).view(0.0)), WriteStream())
     meter.fact(Fact(FactKind.LEADER_LOST, EPOCH + 1.0, A, 1, uncertainty_s=0.01))
     meter.fact(Fact(FactKind.ELECTED, EPOCH + 2.008, B, 2, uncertainty_s=0.01))
     meter.fact(Fact(FactKind.LEADER_SERVING, EPOCH + 2.008, B, 2, uncertainty_s=0.01))
@@ -360,7 +362,8 @@ faults = st.builds(
 @given(st.lists(st.one_of(facts, faults), max_size=40), st.booleans())
 def test_any_order_of_facts_and_faults_gives_consistent_elections(events, ordered):
     stream = WriteStream()
-    meter = ElectionMeter(NODES, stream)
+    log = FaultLog(ViewMachine(NODES).view(0.0))
+    meter = ElectionMeter(log, stream)
     measured: list[Election] = []
     if ordered:
         events = sorted(events, key=lambda event: event.at)
@@ -372,7 +375,8 @@ def test_any_order_of_facts_and_faults_gives_consistent_elections(events, ordere
         stream.drain(now + 0.1)
         measured += meter.fact(event) if isinstance(event, Fact) else ()
         if isinstance(event, Fault):
-            meter.fault(event)
+            log.record(event)
+            meter.viewed(log.view)
         measured += meter.tick(now + 0.1)
     used = [one.fault for one in measured if one.fault is not None and one.recover90_s is None]
     assert len(used) == len(set(map(id, used)))

@@ -11,10 +11,12 @@ from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.log import FaultLog
 from confman_tui.settings.fault_means import FaultMeans
 from tests.support.demo_client import ask, health, wait_agreed
 from tests.support.demo_writers import Writers, lost
 from tests.support.program import HEADLESS_DEMO, run
+from tests.support.recording_nodes import view_of
 from tests.support.waiting import DEADLINE_S, wait_for
 
 FAST = (200, 500)
@@ -123,7 +125,9 @@ def test_a_node_that_died_by_itself_is_reported_and_revived():
         wait_agreed(cluster)
         dead, alive = cluster.urls
         means = FaultMeans(demo=True)
-        injector = FaultInjector(cluster.urls, cluster, lambda: tuple(cluster.pids), means, ended=lambda: cluster.ended)
+        injector = FaultInjector(
+            FaultLog(view_of(cluster.urls, cluster.urls)), cluster, means, ended=lambda: cluster.ended
+        )
         with pytest.raises(FaultRefusedError, match="nothing to undo"):
             injector.cause(FaultKind.RESTART, dead)
         injector.cause(FaultKind.PAUSE, alive)
@@ -136,7 +140,7 @@ def test_a_node_that_died_by_itself_is_reported_and_revived():
         assert [(fault.kind, fault.node) for fault in done] == [(FaultKind.RESUME, alive), (FaultKind.RESTART, dead)]
         wait_agreed(cluster)
         assert len(cluster.pids) == 2
-        injector.cause(FaultKind.PAUSE, dead)
+        injector.cause(FaultKind.PAUSE, dead, keep_quorum=False)
         cluster.kill(dead)
         assert cluster.take_ended() == (), "that was this program"
         done, failed = injector.revive()

@@ -1,5 +1,7 @@
 """What may be done to which node, and what is asked first."""
 
+from dataclasses import replace
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -7,8 +9,9 @@ from hypothesis import strategies as st
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.log import FaultLog
 from confman_tui.settings.fault_means import FaultMeans
-from tests.support.recording_nodes import NODES, A, B, C, Nodes
+from tests.support.recording_nodes import NODES, A, B, C, Nodes, view_of
 
 KILL, PAUSE, RESUME = FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESUME
 ISOLATE, HEAL, RESTART = FaultKind.ISOLATE, FaultKind.HEAL, FaultKind.RESTART
@@ -30,12 +33,12 @@ class Time:
 
 def demo(nodes=NODES):
     control = Nodes(nodes)
-    return FaultInjector(nodes, control, control.live, DEMO, clock=Time()), control
+    return FaultInjector(FaultLog(view_of(nodes, nodes)), control, DEMO, clock=Time()), control
 
 
 def local(allow=True, restart=True, nodes=NODES):
     control = Nodes(nodes)
-    return FaultInjector(nodes, control, control.live, means(allow, restart), clock=Time()), control
+    return FaultInjector(FaultLog(view_of(nodes, nodes)), control, means(allow, restart), clock=Time()), control
 
 
 def test_on_the_demo_cluster_at_once():
@@ -54,12 +57,14 @@ def test_without_a_majority_left_it_asks_first(kind):
     injector.cause(PAUSE, A)
     plan = injector.preview(kind, B)
     assert plan.needs_confirmation
-    assert "Only 1 of 3 nodes" in plan.warning
+    assert "only 1 of 3 voters" in plan.warning
+    with pytest.raises(FaultRefusedError, match=":6100 is paused"):
+        injector.cause(kind, B)
 
 
 def test_it_asks_although_the_polling_has_not_noticed_the_first_fault_yet():
     control = Nodes()
-    injector = FaultInjector(NODES, control, lambda: NODES, DEMO, clock=Time())
+    injector = FaultInjector(FaultLog(view_of(NODES, NODES)), control, DEMO, clock=Time())
     injector.cause(ISOLATE, A)
     assert injector.preview(KILL, B).needs_confirmation
 
@@ -68,7 +73,7 @@ def test_it_asks_although_the_polling_has_not_noticed_the_first_fault_yet():
 def test_the_last_live_node_is_left_alone(kind):
     injector, control = demo()
     injector.cause(KILL, A)
-    injector.cause(KILL, B)
+    injector.cause(KILL, B, keep_quorum=False)
     for ask in (injector.preview, injector.cause):
         with pytest.raises(FaultRefusedError, match=":6300 is the last live node"):
             ask(kind, C)
@@ -86,7 +91,8 @@ def test_a_foreign_cluster_needs_leave_and_a_person():
     assert control.did == []
     injector, control = local()
     plan = injector.preview(PAUSE, A)
-    assert (plan.needs_confirmation, plan.warning) == (True, "")
+    assert plan.needs_confirmation
+    assert "other clients far more than a kill" in plan.warning
     injector.cause(PAUSE, A)
     assert not injector.preview(RESUME, A).needs_confirmation
 
@@ -102,14 +108,14 @@ def test_the_fault_is_stamped_when_the_signal_is_sent(is_demo, at):
         kill(node)
 
     control.kill = slow  # type: ignore[method-assign]
-    injector = FaultInjector(NODES, control, control.live, DEMO if is_demo else means(), clock=injector._clock)
+    injector = FaultInjector(injector.log, control, DEMO if is_demo else means(), clock=injector._clock)
     assert injector.cause(KILL, A).at == at
 
 
 def test_a_foreign_kill_without_a_restart_command_is_described_as_such():
     injector, _ = local(restart=False)
     assert "can't be undone" in injector.preview(KILL, A).warning
-    assert injector.preview(PAUSE, A).warning == ""
+    assert "be undone" not in injector.preview(PAUSE, A).warning
     injector.cause(KILL, A)
     done, failed = injector.revive()
     assert done == ()
@@ -126,7 +132,7 @@ def test_isolating_is_for_the_demo_cluster(kind):
 
 def test_a_process_that_does_not_answer_like_confman_is_left_alone():
     control = Nodes()
-    injector = FaultInjector(NODES, control, lambda: (B, C), means(), clock=Time())
+    injector = FaultInjector(FaultLog(view_of(NODES, (B, C))), control, means(), clock=Time())
     with pytest.raises(FaultRefusedError, match=":6100 does not answer like a node of the cluster"):
         injector.preview(KILL, A)
     assert control.did == []
@@ -153,7 +159,7 @@ def test_unknown_nodes_and_doubled_faults_are_refused():
 def test_revive_undoes_everything_once():
     injector, control = demo()
     injector.cause(KILL, A)
-    injector.cause(PAUSE, B)
+    injector.cause(PAUSE, B, keep_quorum=False)
     injector.cause(ISOLATE, B)
     done, failed = injector.revive("drill")
     assert failed == ()
@@ -180,7 +186,7 @@ def test_a_failed_revival_is_reported_and_the_fault_remains():
 def test_resume_all_resumes_and_does_nothing_else():
     injector, control = demo()
     injector.cause(KILL, A)
-    injector.cause(PAUSE, B)
+    injector.cause(PAUSE, B, keep_quorum=False)
     [fault] = injector.resume_all()
     assert (fault.kind, fault.node, fault.by) == (RESUME, B, "exit")
     assert control.did[-1] == ("resume", B)
@@ -193,7 +199,7 @@ def test_a_node_that_somebody_else_brought_back_can_be_hurt_again():
     control.dead.clear()
     with pytest.raises(FaultRefusedError, match="killed already"):
         injector.cause(KILL, A)
-    injector._clock.now += 10.0  # type: ignore[attr-defined]
+    injector.log.observe(view_of(NODES, NODES, 110.0))
     injector.cause(KILL, A)
     assert control.did == [("kill", A), ("kill", A)]
 
@@ -205,7 +211,8 @@ def test_one_node_always_stays_up_and_all_others_return(asked, is_demo):
         try:
             plan = injector.preview(kind, node)
             unhurt = set(NODES) - control.dead - control.paused - control.cut
-            injector.cause(kind, node)
+            injector.cause(kind, node, keep_quorum=False)
+            injector.log.observe(view_of(NODES, control.live()))
         except FaultRefusedError:
             continue
         left = set(NODES) - control.dead - control.paused - control.cut
@@ -237,4 +244,30 @@ def test_other_clusters_links_are_not_ours(kind):
     injector, control = local()
     with pytest.raises(FaultRefusedError, match="on the demo cluster only"):
         injector.cause(kind, A)
+    assert control.did == []
+
+
+def urls(count):
+    return tuple(f"http://127.0.0.1:{7000 + number}" for number in range(count))
+
+
+@pytest.mark.parametrize(("voters", "tolerated"), [(2, 0), (3, 1), (4, 1), (5, 2)])
+def test_the_quorum_is_kept(voters, tolerated):
+    nodes = urls(voters)
+    injector, _ = demo(nodes)
+    for node in nodes[:tolerated]:
+        injector.cause(KILL, node)
+    with pytest.raises(FaultRefusedError, match=f"of {voters} voters would be left"):
+        injector.cause(KILL, nodes[-1])
+
+
+@pytest.mark.parametrize(("third", "why"), [({"voter": False}, "is not a voter"), ({"endpoint": None}, "may be down")])
+def test_a_learner_or_an_unobserved_voter_does_not_secure_the_quorum(third, why):
+    injector, control = demo()
+    view = injector.log.view
+    *others, last = view.membership.members
+    membership = replace(view.membership, members=(*others, replace(last, **third)))
+    injector.log.observe(replace(view, known_membership=membership))
+    with pytest.raises(FaultRefusedError, match=why):
+        injector.cause(PAUSE, A)
     assert control.did == []

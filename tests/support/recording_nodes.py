@@ -2,11 +2,26 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.faults.control import FaultRefusedError
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
 A, B, C = NODES
+
+
+def view_of(nodes: Sequence[str], live: Sequence[str], at: float = 100.0) -> ClusterView:
+    """The view in which the first live node leads and the other live ones follow."""
+    up = {node: NodeState.LEADER if node == live[0] else NodeState.FOLLOWER for node in live}
+    views = [
+        NodeView(node, up[node], at, 1, True, live[0], 0.001, at)
+        if node in up
+        else NodeView(node, NodeState.REFUSED, at)
+        for node in nodes
+    ]
+    return ClusterView(at, tuple(views), live[0], 1, 0.0)
 
 
 class Nodes:
@@ -37,6 +52,7 @@ class Nodes:
     def terminate(self, node: str) -> FaultCommand:
         self._did("stop", node)
         self.dead.add(node)
+        self.cut.discard(node)
         return FaultCommand("kill -TERM 7", returned=0.0)
 
     def pause(self, node: str) -> None:

@@ -68,7 +68,8 @@ class WriteStream:
     The time in which writes were impossible is shorter than the period, which includes the time until the next attempt
     at both edges: see `outage_bounds`. A window's `seconds` are the middle between the shortest and the longest
     possible time, and its uncertainty is half their difference. Without earlier attempts, it counts from the last poll
-    that showed a leader that was gone at the next poll, if there is one.
+    that showed a leader that was gone at the next poll, if there is one. A period whose shortest possible time is zero
+    is no window.
 
     Memory is bounded: 180 s of history in bins of 100 ms, 256 windows, and the reports since the last `drain`.
     """
@@ -215,7 +216,7 @@ class WriteStream:
         # a start is processed only after a later one
         newest = self._recent[-1] if self._recent else float("-inf")
         self._recent.extend(sorted({start for start in starts[-_RECENT_STARTS:] if start > newest}))
-        self._bounds.waited([ack[0] - ack[1] for ack in acks])
+        self._bounds.waits.add([(ack[0], ack[0] - ack[1]) for ack in acks])
         times = sorted({ack[0] for ack in acks})
         self.usual.add_between([before, *times])
         self._ack = self._from = last
@@ -253,7 +254,7 @@ class WriteStream:
         self.history.add((at,))
         before = self._ack
         if before is not None and at <= before:
-            self._bounds.waited((at - begun,))
+            self._bounds.waits.add([(at, at - begun)])
             self._wait(at, intended)
             return None
         self._ack = at
@@ -262,7 +263,7 @@ class WriteStream:
         if before is not None:
             tried = self._first_try if worth and self._first_try is not None and begun > before else before
             self.usual.add(at, at - tried)
-        self._bounds.waited((at - begun,))
+        self._bounds.waits.add([(at, at - begun)])
         self._wait(at, intended)
         self._from = at
         self._first_after = self._first_try = None
@@ -275,9 +276,10 @@ class WriteStream:
         begin = beginning.start
         if at - begin < _KEPT_GAP_S:
             return None
-        counts = self.usual.is_exceeded_by(at - begin)
         earlier = next((start for start in reversed(self._recent) if start < begun), None)
-        gap = Gap(begin, at, self._bounds.bounds(beginning, at, begun, node, earlier), self._intended, counts)
+        bounds = self._bounds.bounds(beginning, at, begun, node, earlier)
+        counts = bounds.proven and self.usual.is_exceeded_by(at - begin)
+        gap = Gap(begin, at, bounds, self._intended, counts)
         self.history.keep(gap)
         if not counts:
             return None
@@ -303,6 +305,7 @@ class WriteStream:
             not self.usual.is_exceeded_by(now - self._from)
             or (quiet > IDLE_S and self.usual.is_exceeded_by(quiet))
             or self._pending_acks
+            or not (self._bounds.is_overdue(now - self._first_after) or self.evidence.trouble_since(self._from))
         ):
             return None
         return WriteWindow(self._from, None, self._edge, self._intended)

@@ -1,7 +1,7 @@
 """Computes bounds on how long writes were impossible within a period without acknowledgements. Pure.
 
 Writes became impossible between the last acknowledgement before the period (A) and the first attempt after A, plus the
-longest of the last 32 waits for an acknowledgement. They became possible again before the first acknowledgement after
+longest usual wait for an acknowledgement. They became possible again before the first acknowledgement after
 the period (B), and after the last moment at which B's node is known to have accepted no write. Such a moment is the
 start of a failed write to that node, or a poll that showed that it does not lead; or, if B's write itself waited for
 more than 100 ms and twice the usual waits, the start of that wait. Attempts at other nodes prove nothing about this
@@ -13,11 +13,10 @@ is the most that another client would see if it writes every 10 ms.
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Iterable
 from dataclasses import dataclass
 
 from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
+from confman_tui.cluster.downtime.usual_wait import UsualWait
 
 CLIENT_S = 0.01
 """How much more of an outage another client may see at each edge."""
@@ -25,8 +24,8 @@ SLOW_WAITS = 2.0
 """A write counts as delayed by an outage if it waited longer than this many times the longest earlier wait …"""
 SLOW_S = 0.1
 """… and longer than this. (The first write to a new leader may take 50 ms where later ones are faster.)"""
-
-_WAITS_KEPT = 32
+FIRST_WRITES_S = 1.0
+"""The same while the cluster's usual latency is not known yet."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +36,8 @@ class Bounds:
     uncertainty_s: float
     from_poll: bool = False
     """Whether there was no earlier attempt, so that it counts from a poll."""
+    proven: bool = True
+    """Whether the lower bound is above zero. Otherwise the cluster may only have been slow, or not been asked."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,15 +61,12 @@ class OutageBounds:
     def __init__(self) -> None:
         self.evidence = ServiceEvidence()
         """Evidence about the nodes besides acknowledgements."""
-        self._waits: deque[float] = deque(maxlen=_WAITS_KEPT)
+        self.waits = UsualWait()
 
-    def waited(self, seconds: Iterable[float]) -> None:
-        """Take the waits of acknowledged writes, in order."""
-        self._waits.extend(seconds)
-
-    @property
-    def _longest_wait(self) -> float:
-        return max(self._waits, default=0.0)
+    def is_overdue(self, waited_s: float) -> bool:
+        """Whether a write that has waited this long shows an outage by itself."""
+        usual_s = self.waits.longest_s
+        return waited_s > usual_s + max(SLOW_S if self.waits.known else FIRST_WRITES_S, SLOW_WAITS * usual_s)
 
     def beginning(
         self, begin: float | None, begun: float, before: float | None, first: float | None, edge: float
@@ -88,17 +86,17 @@ class OutageBounds:
         if begun < begin:
             # it was in flight all the time, so this counts as an attempt even if no other write was started
             begin = max(begun, before) if before is not None else begun
-            return Beginning(begin, begin + self._longest_wait)
+            return Beginning(begin, begin + self.waits.longest_s)
         if before is None:
             return Beginning(begin, begin)
         if begin == before:
             latest = begin if first is None else first
             seen = self.evidence.last_leading(before, latest)
-            return Beginning(begin, latest + self._longest_wait, lost=seen)
+            return Beginning(begin, latest + self.waits.longest_s, lost=seen)
         # there was no attempt for long: use the polls of the leader instead
         seen = self.evidence.last_leading(max(before, begin - edge), begin)
         if seen is not None:
-            return Beginning(seen, begin + self._longest_wait, from_poll=True)
+            return Beginning(seen, begin + self.waits.longest_s, from_poll=True)
         return Beginning(begin, begin, blind=edge)
 
     def bounds(self, beginning: Beginning, at: float, begun: float, node: str, attempt_before: float | None) -> Bounds:
@@ -113,8 +111,9 @@ class OutageBounds:
         """
         latest = min(beginning.latest, at)
         denied = self.evidence.last_denial(node, latest, at) if node else attempt_before
-        slow = max(SLOW_S, SLOW_WAITS * self._longest_wait)
+        slow = max(SLOW_S, SLOW_WAITS * self.waits.longest_s)
         possible = max(latest, denied or latest, at - slow if at - begun > slow else latest)
         longest, shortest = at - (beginning.lost or beginning.start) + 2 * CLIENT_S, possible - latest
         uncertainty = (longest - shortest) / 2 + beginning.blind
-        return Bounds((longest + shortest) / 2, uncertainty, beginning.from_poll)
+        proven = shortest > CLIENT_S and (self.waits.known or denied is not None or self.is_overdue(at - begun))
+        return Bounds((longest + shortest) / 2, uncertainty, beginning.from_poll, proven)

@@ -16,6 +16,8 @@ writes."""
 _PROMPT_S = 0.1
 """An answer that took longer does not show the node's state when the poll was sent: a paused node answers once it
 resumes."""
+_POLLS_APART_S = 0.5
+"""More than the default interval between two polls of a node."""
 _KEPT_FAILURES = 50_000
 """Most failed writes that are counted; older ones are dropped."""
 
@@ -60,8 +62,20 @@ class ServiceEvidence:
     def last_denial(self, node: str, since: float, until: float) -> float | None:
         """The last moment in [since, until] at which this node is known to have accepted no writes."""
         found = [at for at in self._failed.get(node, ()) if since <= at <= until]
-        found += [at for at, leads in self._polled.get(node, ()) if not leads and since <= at <= until]
+        # Followers of etcd and Consul forward writes, so not leading means nothing while another node leads.
+        if not self._one_leader_since(since):
+            found += [at for at, leads in self._polled.get(node, ()) if not leads and since <= at <= until]
         return max(found, default=None)
+
+    def trouble_since(self, since: float) -> bool:
+        """Whether a write has failed or the leader was lost since then."""
+        failed = any(starts[-1] >= since for starts in self._failed.values())
+        return failed or self.last_leading(since - _POLLS_APART_S, float("inf")) is not None
+
+    def _one_leader_since(self, since: float) -> bool:
+        """Whether one node has led at each of its polls since shortly before then, and no other at any."""
+        roles = [{leads for at, leads in polls if at >= since - _POLLS_APART_S} for polls in self._polled.values()]
+        return [role for role in roles if True in role] == [{True}]
 
     def last_leading(self, since: float, until: float) -> float | None:
         """The last moment in [since, until] at which a node was seen to lead that no longer led at its next poll. (A

@@ -97,12 +97,12 @@ class FaultConductor:
             else:
                 await self._inject(step, step.kind)
             self._steps.popleft()
-        while any(held.cycle.standing and held.planned_end_s < inf for held in self._held):
+        while any(held.planned_end_s < inf for held in self._held):
             await self._wait_until(self._now() + EXPECTED_S)
 
     async def finish(self, *, completed: bool) -> None:
         """Undo all faults, each once its command has taken effect; ``completed``: the run lasted as long as planned."""
-        ended = self._now()
+        ended = self._faults.ended = self._now()
         ended_s = ended - (self._faults.began or ended)
         for step in self._steps:
             if step.kind is not None and (completed or self._obstacle):
@@ -111,8 +111,6 @@ class FaultConductor:
         self._steps.clear()
         for held in self._held:
             held.at_once, held.planned_end_s = True, min(held.planned_end_s, ended_s)
-            if held.cycle.pending and held.cycle.finished_at is None:
-                self._faults.skipped.append(f"'{held.step}' had not taken effect when the load ended")
         self._undo_due()
         while any(held.cycle.standing for held in self._held) and self._now() < ended + COMMAND_LIMIT_S:
             await self._wait_until(self._now() + _CHECK_EVERY_S)
@@ -125,7 +123,7 @@ class FaultConductor:
         """Sleep, and undo the faults whose time is up meanwhile."""
         self._undo_due()
         while (now := self._now()) < at:
-            unknown = any(not held.cycle.can_undo for held in self._held)
+            unknown = any(held.cycle.standing and not held.cycle.can_undo for held in self._held)
             await self._sleep(min(at, self._next_undo(), now + (_CHECK_EVERY_S if unknown else EXPECTED_S)) - now)
             self._undo_due()
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from math import inf
 
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.faults.injector import FaultInjector
@@ -26,6 +27,8 @@ class RunFaults:
         self.schedule = schedule
         self.began: float | None = None
         """When the run's first users started; None: not yet."""
+        self.ended = inf
+        """When a run with a schedule ended."""
         self.skipped: list[str] = []
         """A sentence for each fault that was due and never requested."""
         self._injector = injector
@@ -48,7 +51,7 @@ class RunFaults:
         cycles = self._injector.log.cycles[self._first_cycle :]
         for cycle in cycles:
             cycle.in_verdict = failed_to_return(cycle)
-        return check_faults(cycles, self.skipped, elections, self._injector.remedy)
+        return check_faults(cycles, self.skipped, elections, self._injector.remedy, self.ended)
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
         """All requests in order; ``began``: when the run's first users started, if that was not noted."""

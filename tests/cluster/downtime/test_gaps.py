@@ -68,7 +68,12 @@ def brute_force(writes):
                     begin, edge = late, late - early
         counted_from = begin
         waits = [ack - start for ack, start, _ in done[:position]][-32:]
-        wait = max(waits, default=0.0)
+        samples = []
+        for ack, start, _ in done[:position]:
+            if not samples or ack >= samples[-1][0] + 0.1:
+                samples.append((ack, ack - start))
+        typical = median([wait for _, wait in samples[-15:]] or [0.0])
+        wait = max([typical, *(one for one in waits if one <= max(0.5, 4 * typical))])
         blind = 0.0
         if begun < begin:
             begin = max(begun, before) if before is not None else begun
@@ -89,6 +94,8 @@ def brute_force(writes):
         slow = max(0.1, 2 * wait)
         possible = max([latest, *denied, *([end - slow] if end - begun > slow else [])])
         longest, shortest = end - begin + 0.02, possible - latest
+        if shortest <= 0.01 or not (len(samples) >= 4 or denied or end - begun > wait + max(1.0, 2 * wait)):
+            continue
         first_counted = tries[0] if tries and counted_from == before else counted_from
         intended = sum(
             1 for start in every_start if first_counted <= start <= end and (before is None or start > before)
@@ -182,7 +189,7 @@ def test_windows_are_those_of_the_definition(writes):
 def test_the_order_of_reports_within_the_settling_time_does_not_matter(writes, random):
     if not writes:
         return
-    straight = replay(writes)[0].windows
+    straight = replay([Write(write.start, write.ack) for write in writes])[0].windows
     shuffled = WriteStream()
     events = [(write.start, write, 0) for write in writes]
     events += [(write.ack, write, 1) for write in writes if write.ack is not None]
@@ -376,14 +383,11 @@ def test_attempts_at_a_dead_node_prove_nothing_about_the_next_leader():
             stream.evidence.polled(denied, denied + 0.002, "b", leads=False)
         stream.started(EPOCH + 12)
         stream.acknowledged(EPOCH + 12.005, EPOCH + 12, None, "b")
-        [found] = stream.drain(EPOCH + 13).closed
-        return found
+        return stream.drain(EPOCH + 13).closed
 
-    known = window(EPOCH + 11.9)
+    [known] = window(EPOCH + 11.9)
     assert known.uncertainty_s == pytest.approx((0.025 - 0.005 + 0.02 + 0.105) / 2, abs=1e-3)
-    unknown = window(None)
-    assert unknown.seconds is not None
-    assert unknown.seconds - unknown.uncertainty_s == pytest.approx(0.0, abs=1e-6)
+    assert window(None) == (), "its lower bound is zero"
 
 
 def test_a_write_that_was_kept_waiting_shows_when_its_node_took_writes_again():
@@ -434,6 +438,8 @@ def test_nothing_acknowledged_yet_is_an_open_window_from_the_first_attempt():
     stream = WriteStream()
     for n in range(10):
         stream.started(EPOCH + n * 0.1)
+    assert stream.drain(EPOCH + 0.95).open_window is None, "the cluster may only be slow"
+    stream.evidence.failed(EPOCH, "a")
     drained = stream.drain(EPOCH + 1.0)
     assert drained.open_window is not None
     assert drained.open_window.start == EPOCH
@@ -555,3 +561,51 @@ def test_writes_that_never_left_this_machine_are_no_time_without_writes():
         stream.started(tenth / 10)
         stream.withdraw(tenth / 10)
     assert stream.drain(10.0).closed == ()
+
+
+def closed_loop(users, seconds, acknowledged_at, start=EPOCH):
+    writes = []
+    for user in range(users):
+        at = start + user * 0.001
+        while at < start + seconds:
+            writes.append(Write(at, acknowledged_at(at) + user * 1e-4, "a"))
+            at = writes[-1].ack + 0.01
+    return writes
+
+
+@pytest.mark.parametrize("users", [1, 10, 100])
+@pytest.mark.parametrize("batch_s", [0.4, 0.8])
+@pytest.mark.parametrize("phase", [0.0, 0.27])
+def test_commits_in_batches_are_no_downtime(users, batch_s, phase):
+    writes = closed_loop(users, 12, lambda at: EPOCH + ((at - EPOCH) // batch_s + 1) * batch_s, EPOCH + phase)
+    assert replay(writes)[1] == []
+
+
+@pytest.mark.parametrize("users", [1, 3, 10])
+def test_a_slow_cluster_has_only_its_real_outage(users):
+    chance = Random(users)
+
+    def acknowledged_at(at):
+        done = at + chance.uniform(0.1, 0.6)
+        return EPOCH + 23 if EPOCH + 20 < done < EPOCH + 23 else done
+
+    [window] = replay(closed_loop(users, 40, acknowledged_at))[1]
+    assert 0 < window.seconds - window.uncertainty_s <= 3 <= window.seconds + window.uncertainty_s
+
+
+def test_writes_that_one_outage_held_up_do_not_hide_the_next():
+    held_up = [Write(EPOCH + 5 + n * 0.001, EPOCH + 12 + n * 1e-4, "a") for n in range(100)]
+    writes = [*steady(EPOCH, EPOCH + 5, 0.05), *held_up, Write(EPOCH + 12.02, EPOCH + 13.2, "a")]
+    assert [round(window.seconds) for window in replay(writes)[1]] == [7, 1]
+
+
+def test_a_follower_that_forwards_writes_is_no_evidence_of_downtime():
+    evidence = WriteStream().evidence
+    for tenth in range(20):
+        for node in "ab":
+            evidence.polled(tenth / 10, tenth / 10, node, leads=node == "a")
+    evidence.take_in()
+    assert evidence.last_denial("b", 1.0, 2.0) is None
+    evidence.polled(2.0, 2.0, "a", leads=False)
+    evidence.take_in()
+    assert evidence.last_denial("b", 1.0, 2.0) == 1.9

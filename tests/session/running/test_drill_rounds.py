@@ -6,12 +6,16 @@ import pytest
 
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.core.errors import ClusterError, exit_code_of
-from confman_tui.faults.control import FaultRefusedError
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
+from confman_tui.results.statistics.drill_rounds import downtimes
+from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import DrillRound
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
-from tests.support.simulation import NODES, SimulatedHost
+from confman_tui.settings.fault_means import FaultMeans
+from tests.support.operations import register_read
+from tests.support.simulation import NODES, Command, SimulatedHost
 
 PLAN = DrillPlan(rounds=3, kind=FaultKind.KILL)
 KEPT = Verification(acknowledged=100, checked=100)
@@ -54,11 +58,11 @@ async def test_rounds_are_measured_and_judged(kind):
 async def test_a_limit_holds_or_is_broken():
     host = await warmed(SimulatedHost(outage_s=1.0))
     ended = await run_rounds(host, replace(PLAN, max_unavailable_s=2.0))
-    assert (ended.exit_code, "limit of 2 s held" in ended.verdict) == (0, True)
+    assert (ended.exit_code, "within the limit of 2 s" in ended.verdict) == (0, True)
     host = SimulatedHost()
     host.outages = lambda number: 3.0 if number == 2 else 1.0
     ended = await run_rounds(await warmed(host), replace(PLAN, max_unavailable_s=2.0))
-    assert (ended.exit_code, "broken in 1 of 3" in ended.verdict) == (4, True)
+    assert (ended.exit_code, "exceeded in 1 of 3" in ended.verdict) == (4, True)
 
 
 async def test_without_a_leader_there_is_nothing_to_drill_on():
@@ -72,26 +76,22 @@ async def test_without_a_leader_there_is_nothing_to_drill_on():
 async def test_a_fault_that_must_not_be_done_ends_it_with_the_sentence():
     host = await warmed(SimulatedHost())
     host.refuses = "faults need --allow-faults"
-    with pytest.raises(FaultRefusedError, match="--allow-faults"):
-        await run_rounds(host, PLAN)
+    ended = await run_rounds(host, PLAN)
+    assert (ended.exit_code, [round_.reason for round_ in ended.rounds]) == (11, ["faults need --allow-faults"])
 
 
-async def test_a_leader_that_falls_silent_before_the_first_fault_costs_a_round_only(
-    monkeypatch,
-):
+async def test_a_leader_that_falls_silent_just_before_the_fault_is_waited_for():
     host = await warmed(SimulatedHost())
-    cause = host.cause
 
-    async def silent(kind, node):
-        monkeypatch.setattr(host, "cause", cause)
-        host.down[node] = FaultKind.PAUSE
+    async def silent(reason):
+        del host.watch_closely
+        host.down[NODES[0]] = FaultKind.PAUSE
         await host.sleep(1.0)
         host.due.append((host.clock + 0.1, host.down.clear))
-        raise FaultRefusedError(f"{node} does not answer")
 
-    monkeypatch.setattr(host, "cause", silent)
+    host.watch_closely = silent
     ended = await run_rounds(host, replace(PLAN, rounds=2))
-    assert [round_.reason for round_ in ended.rounds] == [f"{NODES[0]} does not answer", ""]
+    assert [round_.judged for round_ in ended.rounds] == [True, True]
 
 
 async def test_a_node_that_never_comes_back_ends_the_drill():
@@ -101,7 +101,7 @@ async def test_a_node_that_never_comes_back_ends_the_drill():
     assert len(ended.rounds) == 1
     assert ended.rounds[0].judged
     assert ended.exit_code == 4
-    assert f"{NODES[0]} did not come back: refused for 30 s" in ended.verdict
+    assert f"{NODES[0]} did not come back: still down after 30 s" in ended.verdict
     assert host.finished == 1
 
 
@@ -123,56 +123,35 @@ async def test_a_round_says_how_long_the_nodes_return_took(kind):
 async def test_a_node_that_stays_not_ready_ends_the_drill_with_the_sentence():
     host = await warmed(SimulatedHost(return_s=0.1))
     host.not_ready[NODES[0]] = 33.0
-    ended = await run_rounds(host, replace(PLAN, kind=FaultKind.PAUSE, return_limit_s=30.0))
+    ended = await run_rounds(host, replace(PLAN, kind=FaultKind.PAUSE))
     assert len(ended.rounds) == 1
     assert ended.rounds[0].judged
     assert ended.rounds[0].return_s is None
-    assert ended.rounds[0].no_return == "did not come back: not ready for 30 s"
+    assert ended.rounds[0].no_return == "did not come back: still not ready after 30 s"
     assert ended.exit_code == 4
-    assert f"{NODES[0]} did not come back: not ready for 30 s" in ended.verdict
+    assert f"{NODES[0]} did not come back: still not ready after 30 s" in ended.verdict
     assert host.finished == 1
 
 
 async def test_the_last_state_is_not_described_as_having_lasted_all_the_time():
-    host = await warmed(SimulatedHost(return_s=8.0))
+    host = await warmed(SimulatedHost(return_s=8.0, wait_s=10.0))
     host.not_ready[NODES[0]] = 1e9
-    ended = await run_rounds(host, replace(PLAN, return_limit_s=10.0))
-    assert ended.rounds[0].no_return == "did not come back: not ready for 2 s, not caught up for 10 s"
+    ended = await run_rounds(host, PLAN)
+    assert ended.rounds[0].no_return == "did not come back: still not ready after 10 s"
 
 
 async def test_a_node_that_returns_late_is_waited_for_as_long_as_was_asked():
-    host = await warmed(SimulatedHost(return_s=0.1))
+    host = await warmed(SimulatedHost(return_s=0.1, wait_s=60.0))
     host.not_ready[NODES[0]] = 33.0
-    ended = await run_rounds(host, replace(PLAN, rounds=2, kind=FaultKind.PAUSE, return_limit_s=60.0))
+    ended = await run_rounds(host, replace(PLAN, rounds=2, kind=FaultKind.PAUSE))
     assert ended.rounds[0].return_s == pytest.approx(33.1, abs=0.12)
     assert [round_.judged for round_ in ended.rounds] == [True, True]
     assert ended.exit_code == 0
 
 
-async def test_an_answer_from_before_the_end_of_the_fault_is_no_return():
-    """An election that nobody saw: as far as the polls show, all is well when the fault ends."""
-
-    class Unseen(SimulatedHost):
-        async def cause(self, kind, node):
-            fault = Fault(kind, node, self.clock, "drill")
-            self.faults.append(fault)
-            return fault
-
-        async def revive(self):
-            self.down[NODES[0]] = FaultKind.PAUSE
-            self.due.append((self.clock + 4.0, self.down.clear))
-            return (Fault(FaultKind.HEAL, NODES[0], self.clock, "drill"),)
-
-    ended = await run_rounds(await warmed(Unseen()), replace(PLAN, rounds=1, kind=FaultKind.ISOLATE))
-    assert not ended.rounds[0].judged
-    assert ended.rounds[0].return_s == pytest.approx(4.0, abs=0.12)
-
-
-async def test_a_fault_that_cannot_be_undone_has_no_end_to_count_from():
-    host = SimulatedHost()
-    host.due.append((host.clock + 5.0, lambda: setattr(host, "refuses", "no --restart-cmd says how")))
-    ended = await run_rounds(await warmed(host), replace(PLAN, return_limit_s=5.0))
-    assert ended.rounds[0].no_return == "did not come back: refused for 5 s (no --restart-cmd says how)"
+async def test_without_a_restart_command_a_supervisor_is_waited_for():
+    ended = await run_rounds(await warmed(SimulatedHost(wait_s=5.0, means=FaultMeans(signals=True))), PLAN)
+    assert ended.rounds[0].no_return.startswith("did not come back: still down after 5 s, and no --restart-cmd")
     assert ended.exit_code == 4
 
 
@@ -190,7 +169,7 @@ async def test_a_stop_ends_the_wait_for_a_node():
 async def test_writes_that_never_come_back_break_every_limit():
     host = SimulatedHost()
     host.outages = lambda number: 1e9
-    ended = await run_rounds(await warmed(host), replace(PLAN, rounds=1, return_limit_s=5.0))
+    ended = await run_rounds(await warmed(host), replace(PLAN, rounds=1))
     assert not ended.rounds[0].judged
     assert "no write was acknowledged within 60 s" in ended.rounds[0].reason
     assert ended.rounds[0].election is not None
@@ -216,7 +195,7 @@ async def test_too_few_writes_are_no_steady_state_and_no_fault_is_caused():
     assert host.faults == []
     assert [round_.judged for round_ in ended.rounds] == [False, False]
     assert "too few writes" in ended.rounds[0].reason
-    assert ended.exit_code == 1
+    assert ended.exit_code == 11
 
 
 async def test_a_node_that_is_down_ends_it_soon_and_is_named():
@@ -226,10 +205,10 @@ async def test_a_node_that_is_down_ends_it_soon_and_is_named():
     ended = await run_rounds(host, replace(PLAN, rounds=5, max_unavailable_s=5.0))
     assert host.now() - began < PLAN.down_limit_s + 1.0
     assert host.faults == []
-    assert [round_.reason for round_ in ended.rounds] == ["no steady state within 10 s: :6300 is refused"]
+    assert [round_.reason for round_ in ended.rounds] == ["no steady state within 10 s: :6300 is down"]
     assert ended.exit_code == 4
-    assert f"{NODES[2]} did not come back: refused for 10 s" in ended.verdict
-    assert "could not be shown" in ended.verdict
+    assert f"{NODES[2]} did not come back: down for 10 s" in ended.verdict
+    assert "could not be checked" in ended.verdict
 
 
 async def test_a_node_that_is_down_for_a_moment_is_waited_for():
@@ -283,10 +262,10 @@ async def test_with_too_few_writes_in_the_outage_it_is_not_judged(outage, every,
     """The users write often enough before, and hang in the outage."""
 
     class Hanging(SimulatedHost):
-        async def cause(self, kind, node):
+        def kill(self, node):
             self.write_s = every
             self.due.append((self.clock + outage + 1.0, self._hang_no_more))
-            return await super().cause(kind, node)
+            return self.request(FaultKind.KILL, node)
 
         def _hang_no_more(self):
             self.write_s = 0.02
@@ -296,6 +275,57 @@ async def test_with_too_few_writes_in_the_outage_it_is_not_judged(outage, every,
     assert ended.rounds[0].judged is judged
     assert ended.exit_code == (0 if judged else 4)
     assert judged or "too few writes to measure" in ended.rounds[0].reason
+
+
+@pytest.mark.parametrize("kind", [FaultKind.KILL, FaultKind.STOP, FaultKind.PAUSE, FaultKind.ISOLATE])
+@pytest.mark.parametrize("problem", ["", "ended with code 1"])
+async def test_a_command_without_an_effect_halts_the_drill(kind, problem):
+    host = await warmed(SimulatedHost())
+    host.commands[kind] = Command(0.1, None, problem)
+    ended = await run_rounds(host, replace(PLAN, kind=kind))
+    assert (str(verdict_of(ended)), len(ended.rounds)) == ("inconclusive: fault not injected", 1)
+
+
+# Rolling restarts
+
+ROLLING = DrillPlan(3, FaultKind.STOP, members=NODES)
+
+
+async def test_a_rolling_restart_takes_one_member_at_a_time_and_the_leader_last():
+    host = await warmed(SimulatedHost(outage_s=1.0, return_s=4.0))
+    ended = await run_rounds(host, ROLLING)
+    assert [(one.fault.node, one.was_leader) for one in ended.rounds] == [
+        (NODES[1], False),
+        (NODES[2], False),
+        (NODES[0], True),
+    ]
+    assert (ended.reasons, host.most_down, host.down) == ((), 1, {})
+    assert downtimes(ended.rounds) == pytest.approx([0, 0, 1.0], abs=0.05)
+    assert ended.verdict.startswith("3 of 3 members restarted")
+
+
+@pytest.mark.parametrize("trouble", ["down", "not ready", "stale"])
+async def test_a_rolling_restart_halts_when_a_member_does_not_return(trouble):
+    host = await warmed(SimulatedHost())
+    host.comes_back = trouble != "down"
+    host.not_ready[NODES[1]] = 1e9 * (trouble == "not ready")
+    if trouble == "stale":
+        host._read = lambda node, leader: host.returns.operation(
+            register_read("register", node, node, host.clock, host.clock, WriteOutcome.ACKNOWLEDGED, 0)
+        )
+        host.return_of = host.returns.so_far
+    ended = await run_rounds(host, ROLLING)
+    assert (str(verdict_of(ended)), len(host.faults)) == ("failed: node did not come back", 1)
+    assert ended.verdict.startswith("0 of 3 members restarted")
+
+
+async def test_a_stop_during_a_slow_shutdown_still_restarts_the_member():
+    host = await warmed(SimulatedHost())
+    host.commands[FaultKind.STOP] = Command(10.0, 9.0)
+    host.due.append((host.clock + 6.0, lambda: setattr(host, "stop", True)))
+    await run_rounds(host, ROLLING)
+    await host.sleep(12.0)
+    assert (len(host.faults), host.down) == (1, {})
 
 
 # The verdict
@@ -319,31 +349,32 @@ NOTHING = Verification(unknown=5, note="nothing to check: no write was acknowled
     ("rounds", "verification", "plan", "more", "code", "words"),
     [
         ([measured(0.9)], KEPT, ONE, {}, 0, "no acknowledged write lost"),
-        ([measured(None)], KEPT, LIMIT, {}, 0, "limit of 1 s held"),
-        ([measured(1.1)], KEPT, LIMIT, {}, 4, "broken in 1 of 1"),
-        ([measured(0.9), measured(None, judged=False)], KEPT, LIMIT, {}, 4, "could not be shown in 1 of 2"),
+        ([measured(None)], KEPT, LIMIT, {}, 0, "within the limit of 1 s"),
+        ([measured(1.1)], KEPT, LIMIT, {}, 4, "exceeded in 1 of 1"),
+        ([measured(0.9), measured(None, judged=False)], KEPT, LIMIT, {}, 4, "could not be checked in 1 of 2"),
         ([measured(0.9), measured(None, judged=False)], KEPT, ONE, {}, 0, "1 of 1 rounds checked"),
         ([measured(None, judged=False)], KEPT, ONE, {}, 1, "0 of 1 rounds checked"),
-        ([], KEPT, LIMIT, {}, 4, "could not be shown"),
+        ([], KEPT, LIMIT, {}, 4, "could not be checked"),
         ([measured(0.9)], KEPT, ONE, {"gone": "http://x:1 did not come back"}, 4, "http://x:1 did not come back"),
         ([measured(0.9)], KEPT, ONE, {"unrecovered": 1}, 4, "did not come back"),
         ([measured(9.9)], LOST, LIMIT, {"gone": "x"}, 5, "2 acknowledged writes lost"),
         ([measured(0.9)], replace(KEPT, phantom=1), ONE, {}, 5, "1 refused write present"),
-        ([measured(0.9)], NOTHING, ONE, {}, 11, "inconclusive (nothing to check"),
+        ([measured(0.9)], NOTHING, ONE, {}, 11, "not verified (nothing to check"),
         (
             [measured(0.9)],
             replace(KEPT, unread=20, note="stopped after 80 of 100"),
             ONE,
             {},
             11,
-            "inconclusive (stopped",
+            "not verified (stopped",
         ),
         ([measured(0.9)], replace(KEPT, diverged=4), ONE, {}, 5, "4 acknowledged writes different on a node for good"),
-        ([measured(0.9)], replace(KEPT, not_caught_up=4, note="4 differ"), ONE, {}, 11, "inconclusive (4 differ)"),
-        ([measured(0.9)], replace(KEPT, nodes_read=1, nodes=3, note="1 of 3"), ONE, {}, 11, "inconclusive (1 of 3)"),
+        ([measured(0.9)], replace(KEPT, not_caught_up=4, note="4 differ"), ONE, {}, 11, "not verified (4 differ)"),
+        ([measured(0.9)], replace(KEPT, nodes_read=1, nodes=3, note="1 of 3"), ONE, {}, 11, "not verified (1 of 3)"),
         ([measured(0.9)], None, ONE, {}, 0, "not verified"),
         ([measured(0.9)], replace(KEPT, stale=3), ONE, {}, 0, "3 stale"),
         ([measured(0.9)], replace(KEPT, checked=7), ONE, {}, 0, "lost among the 7 that were read back"),
+        ([measured(0.9)], KEPT, PLAN, {}, 11, "rounds checked"),
         ([], KEPT, ONE, {"stopped": True}, 1, "stopped"),
     ],
 )

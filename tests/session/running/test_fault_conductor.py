@@ -1,160 +1,184 @@
-"""A schedule is done at its offsets, undone at its times, and all of it at the end. The nodes are recorders; who may be
-hurt is decided by the real injector, and time is a value."""
+"""Schedules on a simulated cluster, with the real life cycle, injector and meters."""
 
 import asyncio
-from dataclasses import replace
 
-from confman_tui.cluster.elections import Fault, FaultKind
-from confman_tui.cluster.states import ClusterView, NodeState, NodeView
-from confman_tui.faults.injector import FaultInjector
-from confman_tui.session.running.fault_conductor import EXPECTED_S, FaultConductor
-from confman_tui.session.saving.run_faults import BY_SCHEDULE, RunFaults
-from confman_tui.settings.fault_means import FaultMeans
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from confman_tui.cluster.elections import ElectionCause, FaultKind
+from confman_tui.history.finding import Status
+from confman_tui.session.events import FaultCaused
+from confman_tui.session.running.fault_conductor import FaultConductor
+from confman_tui.session.saving.run_faults import RunFaults
+from confman_tui.settings.fault_means import COMMANDED, FaultMeans
 from confman_tui.settings.fault_schedule import parse
-from tests.support.recording_nodes import NODES, A, B, C, Nodes
+from tests.support.simulation import NODES, Command, SimulatedHost
 
-BEGAN = 1000.0
+A, B, C = NODES
+FAILS, IDLE, QUICK = Command(0.1, None, "ended with code 1"), Command(0.1, None), Command(0.05, 0.02)
 
 
-class Host:
-    """Implements `FaultHost`. A leader that is taken away is followed by the next node that is there."""
+def commanded(**commands):
+    host = SimulatedHost(wait_s=5.0, means=FaultMeans(commands=dict.fromkeys(COMMANDED, "do {fault} {port}")))
+    host.commands = dict.fromkeys(COMMANDED, QUICK) | {FaultKind(kind): how for kind, how in commands.items()}
+    return host
 
-    def __init__(self, *, undoable_kill=True):
-        self.time = BEGAN - 0.3
-        self.control = Nodes()
-        means = FaultMeans(demo=True) if undoable_kill else FaultMeans(signals=True)
-        self.injector = FaultInjector(NODES, self.control, self.control.live, means, clock=self.now)
-        self.expected: list[tuple[float, FaultKind, str]] = []
-        self.notices: list[str] = []
-        self.done: list[tuple[float, FaultKind, str, float | None]] = []
 
-    @property
-    def view(self):
-        live = self.control.live()
-        nodes = tuple(NodeView(node, NodeState.FOLLOWER if node in live else NodeState.SILENT) for node in NODES)
-        return ClusterView(self.time, nodes, next((node for node in live if node not in self.control.cut), None), 1)
+def conducted(schedule, host, seconds=20.0):
+    """The finding and the records of a run of this length, which begins at 1001."""
+    faults = RunFaults(host.tracker.injector, parse(schedule))
+    faults.began = 1001.0
 
-    @property
-    def began(self):
-        return BEGAN if self.time >= BEGAN else None
-
-    def now(self):
-        return self.time
-
-    async def sleep(self, seconds):
-        self.time += seconds
+    async def sleep(wait_s):
+        await host.sleep(wait_s)
         await asyncio.sleep(0)
 
-    async def expect(self, kind, target, nodes):
-        self.expected.append((round(self.time - BEGAN, 3), kind, target))
+    async def run():
+        await host.sleep(1.0)
+        conductor = FaultConductor(host.tracker, faults, lambda text: None, host.now, sleep)
+        task = asyncio.create_task(conductor.conduct(lambda: faults.began))
+        host.due.append((faults.began + seconds, task.cancel))
+        await asyncio.wait({task})
+        assert task.cancelled() or task.result() is None
+        await host.sleep(faults.began + seconds - host.clock)
+        await conductor.finish(completed=True)
+        while host.tracker.unsettled():
+            await host.sleep(0.1)
 
-    def cause(self, kind, node, amount):
-        fault = self.injector.cause(kind, node, BY_SCHEDULE, amount)
-        self.done.append((round(self.time - BEGAN, 3), kind, node, amount))
-        return fault
-
-    def standing(self):
-        return self.injector.standing()
-
-    def name(self, node):
-        return node
-
-    def report(self, text):
-        self.notices.append(text)
+    asyncio.run(run())
+    return faults.finding(host.elections), faults.as_results(0.0)
 
 
-def conducted(text, host):
-    schedule = parse(text)
-    assert isinstance(schedule, tuple)
-    faults = RunFaults(schedule)
-    faults.began = BEGAN
-    conductor = FaultConductor(host, faults)
-    asyncio.run(conductor.conduct())
-    return conductor, faults
+def timeline(records):
+    return [(round(one.offset_s, 1), one.kind, one.node) for one in records if not one.not_done]
 
 
-KILL, PAUSE, RESUME, RESTART = FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESUME, FaultKind.RESTART
-HEAL, SLOW, MUTE = FaultKind.HEAL, FaultKind.SLOW, FaultKind.MUTE
-
-
-def test_each_at_its_offset_the_watch_before_it_and_undone_in_time():
-    host = Host()
-    _, faults = conducted("kill leader @10s for 8s; pause leader @12s for 1s; slow node:3 by 150ms @0.5s for 2s", host)
-    assert host.done == [
-        (0.5, SLOW, C, 0.15),
-        (2.5, HEAL, C, None),
-        (10.0, KILL, A, None),
-        (12.0, PAUSE, B, None),
-        (13.0, RESUME, B, None),
-        (18.0, RESTART, A, None),
+def test_each_step_starts_at_its_offset_and_is_undone_in_time():
+    schedule = "kill leader @10s for 8s; pause leader @12s for 1s; slow node:3 by 150ms @0.5s for 2s"
+    finding, records = conducted(schedule, SimulatedHost())
+    assert timeline(records) == [
+        (0.5, "slow", C),
+        (2.5, "heal", C),
+        (10.0, "kill", A),
+        (12.0, "pause", B),
+        (13.0, "resume", B),
+        (18.0, "restart", A),
     ]
-    first, *others = host.expected
-    assert first == (-0.3, SLOW, "node:3")
-    assert others[1:] == [(10.0 - EXPECTED_S, KILL, "leader"), (12.0 - EXPECTED_S, PAUSE, "leader")]
-    results = [(one.kind, one.planned_s, one.step) for one in faults.as_results(BEGAN)]
-    assert results == []  # the run notes what was done; see `RunFaults.note`
-    assert host.notices == []
-    assert host.standing() == ()
+    assert [one.planned_s for one in records] == [0.5, 2.5, 10.0, 12.0, 13.0, 18.0]
+    assert [(one.amount, one.confirmed_by) for one in records[:3:2]] == [(0.15, "program"), (None, "polls")]
+    assert (finding.status, finding.summary) == (Status.PASSED, "3 of 3 took effect, 3 recovered")
 
 
-def test_a_majority_is_the_leader_and_followers_and_revive_brings_all_back():
-    host = Host()
-    conducted("pause majority @1s for 2s; kill node:2 @4s; mute node:3 @5s; revive node:3 @6s; revive all @7s", host)
-    assert host.done == [
-        (1.0, PAUSE, A, None),
-        (1.0, PAUSE, B, None),
-        (3.0, RESUME, A, None),
-        (3.0, RESUME, B, None),
-        (4.0, KILL, B, None),
-        (5.0, MUTE, C, None),
-        (6.0, HEAL, C, None),
-        (7.0, RESTART, B, None),
+def test_a_schedule_that_asks_for_the_loss_of_the_quorum_gets_it():
+    schedule = "pause majority @1s for 2s; kill node:2 @5s; mute node:3 @6s; revive node:3 @7s; revive all @8s"
+    finding, records = conducted(schedule, SimulatedHost())
+    assert timeline(records) == [
+        *((1.0, "pause", A), (1.0, "pause", B), (3.0, "resume", A), (3.0, "resume", B)),
+        *((5.0, "kill", B), (6.0, "mute", C), (7.0, "heal", C), (8.0, "restart", B)),
     ]
+    assert finding.status is Status.PASSED
 
 
-def test_only_remaining_faults_are_undone_at_the_end():
-    host = Host()
-    host.injector.cause(PAUSE, C)
-    conductor, _ = conducted("kill node:1 @1s", host)
-    conductor.undo_all()
-    conductor.undo_all()
-    assert [(kind, node) for _, kind, node, _ in host.done] == [(KILL, A), (RESTART, A)]
-    assert [(fault.kind, fault.node) for fault in host.standing()] == [(PAUSE, C)]
+def test_only_the_schedules_own_faults_are_undone_at_the_end():
+    host = SimulatedHost()
+    host.due.append((1001.5, lambda: host.tracker.cause(FaultKind.SLOW, C, "you")))
+    finding, records = conducted("kill node:1 @1s", host, 5.0)
+    assert timeline(records) == [(0.5, "slow", C), (1.0, "kill", A), (5.0, "restart", A)]
+    assert (finding.summary, finding.reason) == (f"{C} is still slowed", None)
 
 
-def test_an_impossible_fault_is_reported_and_the_others_are_still_caused():
-    host = Host()
-    _, faults = conducted("pause node:1 @1s; pause node:1 @2s for 1s; kill node:2 @3s; pause node:3 @4s", host)
-    assert [(kind, node) for _, kind, node, _ in host.done] == [(PAUSE, A), (KILL, B)]
-    assert [one.split(": ", 1)[1] for one in host.notices] == [
-        f"pause {A} of 'pause node:1 @2s for 1s' was not done: :6100 is paused already",
-        f"pause {C} of 'pause node:3 @4s' was not done: :6300 is the last live node, and a cluster without "
-        "any can't be measured",
-    ]
-    missed = faults.as_results(BEGAN)
-    assert [(one.offset_s, one.planned_s, one.step, one.node) for one in missed] == [
-        (2.0, 2.0, "pause node:1 @2s for 1s", A),
-        (4.0, 4.0, "pause node:3 @4s", C),
-    ]
-    assert all(one.not_done for one in missed)
+def test_an_impossible_step_is_inconclusive_and_the_others_still_happen():
+    finding, records = conducted("pause node:1 @1s; pause node:1 @2s for 1s; kill node:2 @3s", SimulatedHost(), 5.0)
+    assert timeline(records)[:2] == [(1.0, "pause", A), (3.0, "kill", B)]
+    assert finding.exit_code == 11
+    assert finding.summary == "'pause node:1 @2s for 1s' was skipped: :6100 is paused already"
 
 
-def test_without_a_leader_there_is_none_to_hurt():
-    host = Host()
-    host.control.cut = set(NODES)
-    _, faults = conducted("pause leader @1s for 1s", host)
-    assert host.notices == ["--faults: 'pause leader @1s for 1s' was not done: leader: no node leads at that moment"]
-    (missed,) = faults.as_results(BEGAN)
-    assert (missed.node, missed.not_done) == ("", "leader: no node leads at that moment")
+@pytest.mark.parametrize("restart", [FAILS, IDLE])
+def test_the_schedule_halts_when_a_node_does_not_come_back(restart):
+    host = commanded(restart=restart)
+    finding, _ = conducted("kill node:2 @1s for 2s; kill node:3 @6s for 2s; pause leader @15s for 1s", host)
+    assert (finding.exit_code, host.most_down) == (4, 1)
+    assert f"to restart it, run: restart-it {B}" in finding.summary
+    assert "only 1 of 3 voters would be left" in finding.summary
 
 
-def test_recorded_faults_have_offsets_and_steps():
-    faults, at = RunFaults(parse("kill leader @2s")), BEGAN + 2.013  # type: ignore[arg-type]
-    faults.began = BEGAN
-    fault = Fault(KILL, A, at, BY_SCHEDULE)
-    faults.note(replace(fault, at=at + 1, by="you"))
-    faults.note(fault)
-    faults.planned(fault, faults.schedule[0], 2.0)
-    first, second = faults.as_results(0.0)
-    assert (round(first.offset_s, 3), first.planned_s, first.step) == (2.013, 2.0, "kill leader @2s")
-    assert (round(second.offset_s, 3), second.planned_s, second.step, second.by) == (3.013, None, "", "you")
+def test_a_node_that_is_down_by_itself_counts_against_the_quorum():
+    host = SimulatedHost()
+    host.down[C] = FaultKind.KILL
+    finding, _ = conducted("pause leader @1s for 1s", host)
+    assert (finding.exit_code, host.faults) == (11, [])
+    assert ":6300 is down" in finding.summary
+
+
+def test_a_step_waits_for_the_previous_node_to_recover():
+    host = SimulatedHost(return_s=3.0)
+    finding, (first, _, second, _) = conducted("kill node:2 @1s for 1s; kill node:3 @2s for 1s", host)
+    assert 5.0 <= first.recovered_s <= second.offset_s < 5.3
+    assert (finding.status, host.most_down) == (Status.PASSED, 1)
+
+
+@pytest.mark.parametrize(
+    "kill", [Command(3.0, 3.0), Command(0.1, 3.0), Command(3.1, 3.0, "ended with code 255"), Command(0.1, 8.0)]
+)
+def test_a_slow_kill_lasts_from_its_effect_and_explains_its_election(kill):
+    host = commanded(kill=kill)
+    finding, (fault, undo) = conducted("kill leader @1s for 2s", host)
+    assert fault.effect_s == pytest.approx(1 + kill.works, abs=0.15)
+    assert undo.offset_s == pytest.approx(fault.effect_s + 2, abs=0.05)
+    assert [one.cause for one in host.elections] == [ElectionCause.INJECTED]
+    assert host.node_returns[-1].away_s == pytest.approx(2.0, abs=0.05)
+    assert finding.status is Status.PASSED
+
+
+def test_a_kill_that_strikes_after_the_load_is_undone_and_inconclusive():
+    host = commanded(kill=Command(6.0, 6.0))
+    finding, _ = conducted("kill leader @1s for 1s", host, 3.0)
+    assert (finding.exit_code, len(host.faults), host.down) == (11, 1, {})
+    assert finding.metrics["requested"] == 1
+
+
+@pytest.mark.parametrize("kind", ["kill", "stop", "pause", "isolate"])
+@pytest.mark.parametrize("command", [FAILS, IDLE])
+def test_a_fault_without_an_effect_is_inconclusive(kind, command):
+    host = commanded(**{kind: command})
+    finding, (fault, *undone) = conducted(f"{kind} leader @1s for 4s", host)
+    assert (finding.exit_code, fault.effect_s, host.node_returns) == (11, None, [])
+    assert len(undone) == (kind in ("pause", "isolate")), "these are undone in case they half worked"
+    assert not any(isinstance(event, FaultCaused) for event in host.events)
+
+
+def test_a_pause_shorter_than_a_poll_is_confirmed_by_its_command():
+    finding, (fault, _) = conducted("pause follower @1s for 40ms", commanded(pause=IDLE))
+    assert (finding.status, fault.confirmed_by) == (Status.PASSED, "command")
+
+
+def test_an_early_return_is_reported_and_the_node_is_not_started_twice():
+    host = commanded()
+    host.due.append((1004.0, host.down.clear))
+    finding, (fault,) = conducted("kill leader @1s for 8s", host)
+    assert (finding.exit_code, finding.brief) == (0, "node returned early")
+    assert fault.returned_early_s == pytest.approx(3.0, abs=0.15)
+
+
+def test_a_node_that_nothing_can_restart_is_named():
+    finding, _ = conducted("kill node:2 @1s", SimulatedHost(means=FaultMeans(signals=True)), 3.0)
+    assert (finding.exit_code, finding.brief) == (0, "node left down")
+    assert finding.summary.startswith(f"{B} is left down (start it yourself")
+
+
+commands = st.sampled_from([QUICK, QUICK, FAILS, IDLE, Command(3.0, 2.9), Command(0.1, 3.0)])
+steps = st.tuples(st.sampled_from(["kill", "stop"]), st.sampled_from(["leader", "follower", "node:3"]))
+
+
+@pytest.mark.heavy
+@settings(max_examples=40, deadline=None)
+@given(st.lists(steps, min_size=1, max_size=4), commands, commands, commands)
+def test_steps_that_do_not_overlap_never_remove_the_quorum(asked, kill, stop, restart):
+    host = commanded(kill=kill, stop=stop, restart=restart)
+    schedule = "; ".join(f"{kind} {target} @{1 + 2 * n}s for 2s" for n, (kind, target) in enumerate(asked))
+    finding, _ = conducted(schedule, host)
+    assert host.most_down <= 1
+    assert (finding.exit_code == 4) == bool(host.down)
+    assert finding.exit_code or len(host.faults) == len(asked)

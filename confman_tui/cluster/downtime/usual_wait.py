@@ -1,0 +1,44 @@
+"""How long a write may take on this cluster without anything being wrong. No I/O."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import deque
+from collections.abc import Sequence
+from statistics import median
+
+_WAITS_KEPT, _SAMPLES_KEPT = 32, 15
+_SAMPLE_EVERY_S = 0.1
+_LEAST_SAMPLES = 4
+_OUTLIER_S, _OUTLIER_TIMES = 0.5, 4.0
+"""A latency above both, the second in medians, is not usual. Otherwise the writes that one outage held up would hide
+the next outage."""
+
+
+class UsualWait:
+    """The latencies of the last acknowledged writes."""
+
+    def __init__(self) -> None:
+        self._waits: deque[float] = deque(maxlen=_WAITS_KEPT)
+        self._samples: deque[float] = deque(maxlen=_SAMPLES_KEPT)
+        """Spread over time, so that many writes that are released at once count once."""
+        self._sampled_at = 0.0
+
+    def add(self, acks: Sequence[tuple[float, float]]) -> None:
+        """Take acknowledged writes as (when, latency), in order."""
+        self._waits.extend([wait for _, wait in acks[-_WAITS_KEPT:]])
+        while (index := bisect_left(acks, (self._sampled_at + _SAMPLE_EVERY_S,))) < len(acks):
+            self._sampled_at, wait = acks[index]
+            self._samples.append(wait)
+
+    @property
+    def known(self) -> bool:
+        """Whether enough writes were seen to call one slow."""
+        return len(self._samples) >= _LEAST_SAMPLES
+
+    @property
+    def longest_s(self) -> float:
+        """The longest recent latency, without outliers."""
+        typical = median(self._samples) if self._samples else 0.0
+        limit = max(_OUTLIER_S, _OUTLIER_TIMES * typical)
+        return max([typical, *(wait for wait in self._waits if wait <= limit)])

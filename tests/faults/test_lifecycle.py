@@ -1,0 +1,51 @@
+"""When a node counts as recovered."""
+
+from dataclasses import replace
+
+from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.faults.log import FaultLog
+from confman_tui.faults.quorum import quorum_risk
+from confman_tui.systems.vitals import Vitals
+from tests.support.recording_nodes import NODES, A, B, C, view_of
+
+
+def applied(log, node, index):
+    log.polled(Poll(node, 0.0, 0.0, PollKind.ANSWER, vitals=Vitals(commit_index=index, applied_index=index)))
+
+
+def restarted():
+    log = FaultLog(view_of(NODES, NODES, 100.0))
+    log.record(Fault(FaultKind.KILL, C, 100.0))
+    applied(log, A, 500)
+    log.observe(view_of(NODES, (A, B), 101.0))
+    log.record(Fault(FaultKind.RESTART, C, 102.0))
+    return log, log.cycles[0]
+
+
+def test_a_response_from_before_the_undo_is_no_recovery():
+    log, cycle = restarted()
+    log.observe(replace(view_of(NODES, NODES, 101.9), at=102.1))
+    assert cycle.recovering
+
+
+def test_a_node_must_apply_what_it_missed_but_need_not_overtake_the_load():
+    log, cycle = restarted()
+    applied(log, C, 499)
+    log.observe(view_of(NODES, NODES, 103.0))
+    assert ":6300 is still behind the leader's log" in quorum_risk(log, FaultKind.STOP, B)
+    applied(log, A, 900)
+    applied(log, C, 500)
+    log.observe(view_of(NODES, NODES, 104.0))
+    assert (cycle.recovered_at, quorum_risk(log, FaultKind.STOP, B)) == (104.0, "")
+
+
+def test_a_voter_must_get_its_vote_back():
+    log, cycle = restarted()
+    *others, last = log.view.membership.members
+    demoted = replace(log.view.membership, members=(*others, replace(last, voter=False)))
+    for at, overdue in ((120.0, ""), (149.0, ""), (151.0, "still without a vote after 49 s")):
+        log.observe(replace(view_of(NODES, NODES, at), known_membership=demoted))
+        assert (cycle.caught_up_at, cycle.recovered_at, cycle.overdue) == (120.0, None, overdue)
+    log.observe(view_of(NODES, NODES, 152.0))
+    assert (cycle.recovered_at, cycle.overdue) == (152.0, "")
