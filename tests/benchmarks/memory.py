@@ -1,4 +1,4 @@
-"""What an hour's run at 5,000 requests/s needs of memory, headless: peak resident memory against the bound of 250 MB.
+"""What an hour's run at 5,000 requests/s needs of memory, headless: peak resident memory against the bound of 150 MB.
 
     python -m tests.benchmarks.memory [--quick] [--seconds 3600] [--rate 5000] [--verify 300000] [reads mixed writes]
 
@@ -6,8 +6,7 @@ The hour takes minutes: no request is sent, but all that keeps something of a re
 own and gets its due of each second: Locust's statistics and its CSV files, the recorder, the run's totals, the write
 maker, the book of writes and its stream, polls of three nodes, the meter of elections, the generator's watch, the
 timeline's file, the headless printer, the result and its JSON. Each kind of run has a process of its own. Reads only
-(``reads``) and 20 % writes (``mixed``) must keep the bound; ``writes``, run only when asked for, shows what the log
-costs then.
+(``reads``), 20 % writes (``mixed``) and ``writes``, which runs only when asked for, must all keep the bound.
 The process that polls and probes is not in it: its size does not depend on the run's (some 40 MB).
 
 Verification of all writes begins, and ends after as many as ``--verify`` says (it goes through them in slices, so that

@@ -89,9 +89,7 @@ def test_writes_missing_on_a_node_that_stays_not_ready_are_not_judged(
     # behind since the run's beginning or a bit later: five seconds of it are enough
     assert int(without["why"].removeprefix("not ready for ").partition(" s")[0]) >= 5
     assert f"checked without {name} ({without['why']})" in verification["note"]
-    assert (
-        f"write-10u INCONCLUSIVE: checked without {name} ({without['why']}); {verification['not_caught_up']:,}" in said
-    )
+    assert f"could not be checked: checked without {name} ({without['why']}); {verification['not_caught_up']:,}" in said
     summary = json.loads((tmp_path / "results" / "small-write-10u_summary.json").read_text())
     assert summary["verification"]["without"] == [without]
 

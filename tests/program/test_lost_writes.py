@@ -144,8 +144,8 @@ def test_writes_on_one_of_three_nodes_are_exit_11_while_the_others_cannot_be_rea
     assert verification["unproven"] == verification["acknowledged"] > 0
     assert (verification["lost"], verification["judged"], verification["passed"]) == (0, False, False)
     table = " ".join(ended.stdout.split())
-    assert "writes of write-10u: INCONCLUSIVE: " in table
-    assert "read back from 1 of 3 nodes" in table
+    assert "durability inconclusive: " in table
+    assert "read back from 1 of 3 nodes" in " ".join(table.split())
     assert "1 of 3 nodes were read, which is no majority" in ended.stderr
 
 
@@ -170,7 +170,7 @@ def test_a_run_without_an_acknowledged_write_is_exit_11_and_says_why(tmp_path):
         arguments = ["--headless", "--nodes", cluster.nodes, "--scenario", "write-1u", "--probe", "off"]
         ended = run([*arguments, "--duration", "500ms"], tmp_path)
     assert ended.returncode == 11, ended.stderr
-    assert "write-1u INCONCLUSIVE: nothing to check: no write was acknowledged" in ended.stderr
+    assert "could not be checked: nothing to check: no write was acknowledged" in ended.stderr
     assert "confman-tui: exit code 11: write-1u: acknowledged writes could not be checked" in ended.stderr
     assert "confman-tui: also (by itself exit code 1): write-1u: no request succeeded" in ended.stderr
-    assert "writes of write-1u: INCONCLUSIVE: 0 acknowledged" in ended.stdout
+    assert "durability inconclusive: " in ended.stdout

@@ -119,7 +119,7 @@ def test_the_drills_table():
         "no writes: for how long, ± 0.02 s, wherever it began",
         "return: seconds from the end of the fault until the node had caught up",
         "of 2 rounds the 95th percentile is the maximum",
-        "writes: ok: 10 acknowledged, 10 read back, 0 lost, 0 stale, 0 phantom, 0 of 0 unknown present",
+        "✓ durability passed: 0 lost (10 acknowledged, 10 read back)",
         "2 of 3 rounds checked, no write lost.",
     ]
 

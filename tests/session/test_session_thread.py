@@ -171,7 +171,7 @@ def test_a_run_whose_verification_is_stopped_is_not_judged(home):
     assert reasons.code == EXIT_UNJUDGED
     summary = json.loads((home / "results" / "small-write-1u_summary.json").read_text())
     assert (summary["verification"]["judged"], summary["verification"]["passed"]) == (False, False)
-    assert "INCONCLUSIVE" in results_only(home / "results")
+    assert "inconclusive: acknowledged writes" in results_only(home / "results")
 
 
 @pytest.mark.heavy

@@ -128,7 +128,8 @@ def test_a_verification_that_was_stopped_is_no_pass_anywhere():
     stopped = Verification(acknowledged=12_339, checked=80, unread=12_259, note="stopped after 80 of 12,339 writes")
     apply(state, VerificationEnded("write-10u", stopped), T + 30)
     line = state.log.lines[-1]
-    assert (line.text, line.level) == ("write-10u INCONCLUSIVE: stopped after 80 of 12,339 writes", Level.WARNING)
+    assert "inconclusive: acknowledged writes could not be checked: stopped after 80 of 12,339" in line.text
+    assert line.level is Level.WARNING
     ended = replace(screen_story.result("write-10u", 10, T + 15, T + 29), verification=stopped)
     apply(state, ScenarioEnded(ended), T + 30)
     assert state.exit_code == EXIT_UNJUDGED
@@ -145,7 +146,7 @@ def test_a_run_with_other_users_ends_in_the_row_of_its_scenario():
 def test_nothing_judged_is_never_shown_as_a_pass():
     state = played(until=29)
     apply(state, VerificationEnded("read-1u", Verification(note="no acknowledged write")), T + 30)
-    assert state.log.lines[-1].text == "read-1u not verified: no acknowledged write"
+    assert state.log.lines[-1].text == "durability of read-1u warning: no acknowledged write"
     assert state.exit_code == EXIT_OK
 
 

@@ -36,12 +36,13 @@ def test_a_case_per_threshold_and_per_verification():
         ("write.p(99)<50ms", "failure"),
         ("read.p(99)<50ms", "failure"),
         ("acknowledged writes are kept", "passed"),
+        ("write downtime", "passed"),
     ]
     assert {kind for kind, *_ in found} == {"confman-tui.write-10u"}
     assert "110" in found[1][3]
     assert "no reads" in found[2][3]
     suite = next(ElementTree.fromstring(junit([run])).iter("testsuite"))
-    assert (suite.get("name"), suite.get("tests"), suite.get("failures")) == ("one", "4", "2")
+    assert (suite.get("name"), suite.get("tests"), suite.get("failures")) == ("one", "5", "2")
 
 
 @pytest.mark.parametrize(
@@ -55,7 +56,7 @@ def test_a_case_per_threshold_and_per_verification():
     ],
 )
 def test_the_verdict_on_the_writes(verification, outcome):
-    assert [case[2] for case in cases(RunData("one", result=result(verification=verification)))] == [outcome]
+    assert [case[2] for case in cases(RunData("one", result=result(verification=verification)))] == [outcome, "passed"]
 
 
 def test_texts_stay_texts():

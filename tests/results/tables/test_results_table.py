@@ -13,6 +13,8 @@ from confman_tui.results.tables.peaks import peak_lines
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 
+UNCHECKED = "durability inconclusive: acknowledged writes could not be checked: nothing was read back ("
+
 
 def test_the_table_of_a_series():
     reads = result_samples.outcome(
@@ -35,7 +37,8 @@ def test_the_table_of_a_series():
         "peak write throughput: 88.0 req/s (write-10u: 10 users with think time of 50 to 100 ms)",
         "no ratio of reads to writes: no scenarios that only read and only write ran with as many users and",
         "    the same think time (read-10u and write-stress-10u do)",
-        "writes: ok: 1,320 acknowledged, 1,320 read back, 0 lost, 0 stale, 0 phantom, 1 of 4 unknown present",
+        "✓ durability passed: 0 lost (1,320 acknowledged, 1,320 read back; 4 indeterminate, 1 applied)",
+        "▲ write downtime warning: 1.62 s",
         "elections: 1",
         "  write-10u, 4.98 s: write downtime 1.62 ± 0.02 s; kill 127.0.0.1:6100 (drill)",
         "  write-10u, 5.12 s: 127.0.0.1:6100 lost as leader",
@@ -110,11 +113,11 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     verified = Verification(acknowledged=1742, checked=1742, by_probe=7)
     outcome = result_samples.outcome(writes_ok=1735)
     table = results_table([result_samples.result(outcome=outcome, verification=verified)])
-    assert "writes: ok: 1,742 acknowledged (7 by the probe), 1,742 read back" in table
+    assert "the acknowledged writes include 7 of the probe" in table
     assert "warm-up" not in table
     outcome = result_samples.outcome(writes_ok=1700)
     table = results_table([result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)])
-    assert "writes: 35 of them were acknowledged in the warm-up, which the results exclude" in table
+    assert "7 of the probe and 35 of the warm-up" in table
 
 
 def test_a_stall_without_an_election_is_none():
@@ -146,33 +149,39 @@ def test_tiers_stand_apart():
 @pytest.mark.parametrize(
     ("verification", "said"),
     [
-        (Verification(), "0 acknowledged, 0 read back: nothing to check"),
-        (Verification(acknowledged=9, asked=False), "9 acknowledged, 0 read back: nothing to check"),
-        (Verification(acknowledged=9), "writes of write-10u: INCONCLUSIVE: 9 acknowledged, 0 read back"),
+        (Verification(), "durability warning: no acknowledged write to check"),
+        (Verification(acknowledged=9, asked=False), "durability warning: not verified"),
+        (Verification(acknowledged=9), UNCHECKED + "9 acknowledged, 0 read back"),
         (
             Verification(acknowledged=9, checked=4, unread=5),
-            "writes of write-10u: INCONCLUSIVE: 9 acknowledged, 4 read back",
+            UNCHECKED + "9 acknowledged, 4 read back",
         ),
-        (Verification(acknowledged=9, checked=9, lost=1), "writes: LOST WRITES: 9 acknowledged, 9 read back"),
-        (Verification(acknowledged=9, checked=9, phantom=1), "writes: PHANTOM WRITES: 9 acknowledged, 9 read back"),
-        (Verification(acknowledged=9, checked=3, stale=2), "writes: ok: 9 acknowledged, 3 read back, 0 lost, 2 stale"),
+        (
+            Verification(acknowledged=9, checked=9, lost=1),
+            "failed: 1 acknowledged write lost (9 acknowledged, 9 read back",
+        ),
+        (
+            Verification(acknowledged=9, checked=9, phantom=1),
+            "failed: 1 refused write present (9 acknowledged, 9 read back",
+        ),
+        (Verification(acknowledged=9, checked=3, stale=2), "warning: 0 lost (9 acknowledged, 3 read back, 2 stale"),
         (
             Verification(acknowledged=9, checked=9, nodes_read=3, nodes=3, diverged=1),
-            "writes: DIVERGED WRITES: 9 acknowledged, 9 read back from 3 of 3 nodes, 0 lost, 1 diverged, 0 stale",
+            "failed: 1 acknowledged write different on a node for good (9 acknowledged",
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=1, nodes=3, unproven=9),
-            "INCONCLUSIVE: 9 acknowledged, 9 read back from 1 of 3 nodes, 9 on too few nodes",
+            UNCHECKED + "9 acknowledged, 9 read back from 1 of 3 nodes, 9 on too few nodes",
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=2, nodes=3, not_caught_up=4),
-            "INCONCLUSIVE: 9 acknowledged, 9 read back from 2 of 3 nodes, 4 not caught up",
+            UNCHECKED + "9 acknowledged, 9 read back from 2 of 3 nodes, 4 not caught up",
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=3, nodes=3, phantom=3, late=1),
-            "0 stale, 3 phantom (1 of them late), 0 of 0 unknown present",
+            "3 refused writes present (9 acknowledged, 9 read back from 3 of 3 nodes, 1 late)",
         ),
-        (None, "writes: not verified: write-10u"),
+        (None, "write-10u: writes not verified"),
     ],
 )
 def test_the_verdict_on_the_writes(verification, said):
