@@ -72,7 +72,7 @@ def test_a_user_with_a_certificate_may_measure_and_others_are_told_what_is_missi
         assert "secret of" not in done.stdout + done.stderr
         for arguments, password, words in (
             (trusted, "", "certificate"),
-            ([*known, "--user", "bench"], "another", "the right password"),
+            ([*known, "--user", "bench"], "another", "authentication failed"),
         ):
             refused = run(arguments, tmp_path, CONFMAN_BENCH_PASSWORD=password)
             assert refused.returncode == 3, refused.stderr

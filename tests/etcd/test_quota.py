@@ -35,7 +35,7 @@ def test_what_would_not_fit_is_refused(nodes, tmp_path):
         done = run([*arguments.split(), *nodes], tmp_path)
         assert done.returncode == 2, done.stderr
         assert f"confman-tui: {what} would take up to" in done.stderr
-        assert "until etcd compacts" in done.stderr
+        assert "seeding:" not in done.stderr
 
 
 def test_a_run_without_pauses_is_stopped_in_time(nodes, tmp_path):

@@ -1,0 +1,39 @@
+"""Errors that only some versions or rare moments produce, worded as in the servers' sources."""
+
+import pytest
+
+from confman_tui.clients.answers import Answer, error_of
+from confman_tui.clients.api import RETRYABLE
+from confman_tui.systems import ETCD, SYSTEMS
+from confman_tui.systems.interface import StatusError
+
+CONSUL = SYSTEMS["consul"]
+
+
+@pytest.mark.parametrize(
+    ("system", "status", "body", "not_done"),
+    [
+        (CONSUL, 500, b"Raft leader not found in server lookup mapping", False),
+        (CONSUL, 500, b"leadership transfer in progress", False),
+        (CONSUL, 500, b"Not ready to serve consistent reads", False),
+        (CONSUL, 500, b"timed out enqueuing operation", False),
+        (CONSUL, 429, b"rate limit exceeded", True),
+        (CONSUL, 503, b"rpc error making call: rate limit exceeded", True),
+        (ETCD, 504, b'{"code":4,"message":"context deadline exceeded"}', False),
+    ],
+)
+def test_transient_errors_are_retried(system, status, body, not_done):
+    outcome = system.outcome(status, body)
+    assert outcome.not_done is not_done
+    assert isinstance(error_of(Answer("n", status, body, False, outcome), "n", system), RETRYABLE)
+
+
+def test_the_connection_limit_is_named():
+    outcome = CONSUL.outcome(429, b"Your IP is issuing too many concurrent connections, please rate limit your calls")
+    assert "http_max_conns_per_client" in outcome.text
+
+
+def test_a_status_for_root_only_is_not_a_wrong_password():
+    with pytest.raises(StatusError, match=r"permission denied.*root role") as caught:
+        ETCD.status(403, b'{"code":7,"message":"etcdserver: permission denied"}')
+    assert "password" not in str(caught.value).lower()

@@ -1,0 +1,55 @@
+"""The capacity search in the dashboard."""
+
+from dataclasses import replace
+
+import pytest
+from textual.widgets import Input
+
+from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
+from confman_tui.results.model import Series, SeriesKind, SeriesPoint
+from confman_tui.results.thresholds.evaluation import judged
+from confman_tui.results.thresholds.grammar import parse
+from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, SeriesEnded, SeriesStepEnded
+from tests.support import result_samples
+from tests.support.screen import open_screen
+from tests.support.waiting import until
+
+pytestmark = pytest.mark.heavy
+
+
+def search(rates, next_rate):
+    points, trials = [], []
+    for rate in rates:
+        threshold = judged(parse("write.p(99)<50ms"), rate * 400.0)
+        points.append(SeriesPoint(rate, (result_samples.result(rate=rate, elections=(), thresholds=(threshold,)),)))
+        trials.append(Trial(rate, TrialOutcome.OVERLOADED if threshold.failed else TrialOutcome.SUSTAINED))
+    found = Capacity("p99 < 50 ms", "writes/s", tuple(trials), next_rate)
+    return Series(SeriesKind.CAPACITY, ("write-10u",), "small", 10.0, tuple(rates), tuple(points), capacity=found)
+
+
+async def test_z_starts_a_search_whose_curve_grows(tmp_path):
+    async with open_screen(tmp_path) as board:
+        await board.press("z")
+        assert "requests.p(99)<50ms" in board.text()
+        field = board.app.screen.query_one("#threshold", Input)
+        field.value = "read.p(99)<5ms"
+        await board.press("enter")
+        assert "write-10u has no results for read" in board.text()
+        field.value = "write.p(99)<50ms"
+        await board.press("enter")
+        assert board.asked("find_capacity") == [("find_capacity", "write-10u", ("write.p(99)<50ms",), 10.0)]
+
+        running = PhaseChanged(Phase.RUNNING, result_samples.START)
+        await board.emit(SeriesStepEnded(search([], 100)), running)
+        await until(lambda: "trial 1: 100 writes/s" in board.text())
+        await board.emit(SeriesStepEnded(search([100], 200)))
+        await until(lambda: "latency against writes/s" in board.text() and "trial 2: 200" in board.text())
+        await board.press("s")
+        assert board.asked("stop")
+
+        ended = search([100, 100, 200], None)
+        last = ScenarioEnded(ended.points[-1].results[0], trial=True)
+        await board.emit(last, SeriesEnded(ended), replace(running, phase=Phase.IDLE))
+        await board.press("escape")
+        assert "capacity passed · sustains 100 writes/s at p99 < 50 ms; 200 does not" in board.text()
+        assert board.app.state.exit_reasons.code == 0
