@@ -26,17 +26,17 @@ EXIT_INTERRUPTED = 130
 
 EXIT_CODES = {
     EXIT_OK: "done",
-    EXIT_NO_SUCCESS: "done, but a scenario had no successful request",
+    EXIT_NO_SUCCESS: "a scenario had no successful request, or no round of a drill could be checked",
     EXIT_USAGE: "invalid usage or settings, or insufficient resources on this machine or in the cluster",
     EXIT_NO_CLUSTER: "no cluster, no leader, or a refused API key; worker: no master",
-    EXIT_UNAVAILABLE: "drill: --max-unavailable was exceeded, or a node did not come back",
+    EXIT_UNAVAILABLE: "a node did not come back after a fault, or a drill exceeded --max-unavailable",
     EXIT_LOST: "an acknowledged write was lost or diverged, or a rejected write was applied",
     EXIT_GENERATOR_BOUND: "--strict: the generator, not the cluster, was the limit of a run",
     EXIT_WORKERS: "a worker did not start, did not join or was lost: the results are invalid",
     EXIT_WORSE: "compare --fail-on worse: a metric is worse",
     EXIT_THRESHOLD: "a threshold (--threshold) failed, or there was no data to check it against",
     EXIT_UNEXPLAINED_READ: "--check-reads strict, check: the history is not linearizable",
-    EXIT_UNJUDGED: "acknowledged writes could not be checked: stopped, nodes gone, or none acknowledged",
+    EXIT_UNJUDGED: "inconclusive: writes could not be checked, or a fault was not injected or had no effect",
     EXIT_UNWRITTEN: "results could not be written",
     EXIT_LEFT: "benchmark data could not be removed from the cluster",
     EXIT_UNHEALTHY: "status: the cluster is degraded or unavailable; watch: an alarm blocked writes",
@@ -61,7 +61,7 @@ class ExitReason:
     text: str
     """The reason in words, without the code."""
     word: str = ""
-    """The same in a few words, for a list; empty: those of the code."""
+    """The same in a few words, for a headline or a list."""
 
 
 def exit_code_of(reasons: Iterable[ExitReason]) -> int:

@@ -224,6 +224,9 @@ def _happened(result: ScenarioResult, name: Name) -> Iterator[Happening]:
         fault = Fault(one.kind, one.node, started - result.warmup_s + one.offset_s, one.by, one.amount)
         missed = f" was not possible: {one.not_done}" if one.not_done else ""
         yield Happening(fault.at, Kind.FAULT, fault_words(fault, name) + missed)
+        if one.returned_early_s is not None:
+            at = fault.at - one.offset_s + one.returned_early_s
+            yield Happening(at, Kind.OTHER, f"{name(one.node)} returned early, before the fault was undone")
         if (ran := one.command) is not None:
             for after_s, words in ((ran.returned_s, ran.problem or "returned"), (ran.seen_s, "took effect")):
                 if after_s is not None:
@@ -275,7 +278,7 @@ def cause_words(election: Election, name: Name = short_node) -> str:
 
 def election_words(election: Election, name: Name = short_node) -> str:
     """``127.0.0.1:6200 elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (you)``."""
-    how = "leads again, still" if election.stalled else "elected"
+    how = "leads again, still" if election.stalled else "took over" if election.transfer else "elected"
     words = f"{name(election.new_leader)} {how} in term {election.term_after}"
     if election.new_leader is None:
         words = "election without a winner"

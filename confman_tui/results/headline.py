@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
+from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.history.write_verdict import Verification
+from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import milliseconds, rate, seconds
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.statistics.drill_rounds import summary_of
-from confman_tui.results.statistics.repeats import added_verdicts, typical
+from confman_tui.results.statistics.repeats import added_verdicts, runs_of, typical
 from confman_tui.results.tables.model import Tone
 from confman_tui.results.tables.series_table import verdict_of as shape_of
 from confman_tui.results.verdict import State, Verdict, label_of, verdict_of
@@ -46,8 +50,8 @@ def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
                 yield f"p99 {milliseconds(p99)} ms"
             if len(ended.repeats) > 1:
                 yield f"medians of {len(ended.repeats)} runs"
-            if ended.outcome.failures:
-                yield f"{ended.outcome.failures:,} of {ended.outcome.requests:,} requests failed"
+            if failures := sum(run.failures for run in runs_of(ended)):
+                yield f"{failures:,} of {sum(run.requests for run in runs_of(ended)):,} requests failed"
             yield from _unrest(ended)
             yield from _stall([ended])
             yield from _kept(ended.verification)
@@ -66,30 +70,37 @@ def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
                 yield f"write downtime max {seconds(max(outages))}"
             yield from _stall(results)
             yield from _kept(added_verdicts(one.verification for point in ended.points for one in point.results))
+    yield from _violations(ended)
 
 
 def _unrest(result: ScenarioResult) -> Iterator[str]:
     held = [one for one in result.elections if not one.stalled]
     if held:
-        causes = ", ".join(dict.fromkeys(filter(None, map(_cause, held))))
-        yield f"{len(held)} election{'s' * (len(held) != 1)}{f' ({causes})' if causes else ''}"
+        counts = Counter(map(_cause, held))
+        causes = ", ".join(f"{count} " * (len(counts) > 1) + cause for cause, count in counts.items())
+        yield f"{len(held)} election{'s' * (len(held) != 1)} ({causes})"
     gaps = [one.seconds for one in result.outages]
     if gaps:
-        yield f"{seconds(max(gaps))} write downtime{' at most' * (len(gaps) > 1)}"
+        yield f"{seconds(max(gaps))} write downtime" + f" (longest of {len(gaps)})" * (len(gaps) > 1)
 
 
 def _cause(election: Election) -> str:
-    fault = election.fault
+    fault, cause = election.fault, election.cause
     if fault is not None:
         return f"{DONE[fault.kind]} {_BY.get(fault.by, f'by {fault.by}')}"
-    return "" if election.cause in (None, ElectionCause.UNKNOWN) else str(election.cause.words)
+    return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else cause.words
 
 
-def _stall(results: list[ScenarioResult]) -> Iterator[str]:
-    if stalls := [result.stall for result in results if result.stall]:
-        if any(result.outcome.writes_ok for result in results) and not any(result.outages for result in results):
-            yield "no write downtime"
-        yield str(max(stalls))
+def _violations(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
+    """What the checks found besides the verdict's first reason, which must not hide it."""
+    why = verdict_of(ended).why
+    for finding in findings_of(ended):
+        if finding.brief and finding.brief == why:
+            continue
+        if finding.check == READS and finding.summary.startswith("not linearizable"):
+            yield "reads not linearizable"
+        elif finding.exit_code and finding.brief and finding.check != DURABILITY:
+            yield label_of(finding.brief)
 
 
 def _kept(verification: Verification | None) -> Iterator[str]:
@@ -101,3 +112,10 @@ def _kept(verification: Verification | None) -> Iterator[str]:
         yield from (f"{count:,} {word}" for count, word in ((v.diverged, "diverged"), (v.phantom, "phantom")) if count)
     else:
         yield f"{v.acknowledged:,} acknowledged writes not verified"
+
+
+def _stall(results: list[ScenarioResult]) -> Iterator[str]:
+    if stalls := [result.stall for result in results if result.stall]:
+        if any(result.outcome.writes_ok for result in results) and not any(result.outages for result in results):
+            yield "no write downtime"
+        yield str(max(stalls))

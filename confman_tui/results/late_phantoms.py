@@ -27,7 +27,7 @@ def late_words(run: str, keys: Sequence[BrokenKey]) -> str:
 
 def late_reason(run: str, keys: Sequence[BrokenKey]) -> ExitReason:
     """The exit code because of late phantoms, and the reason."""
-    return ExitReason(EXIT_LOST, late_words(run, keys))
+    return ExitReason(EXIT_LOST, late_words(run, keys), "refused writes present")
 
 
 def verdict_with_late(verdict: Verification | None, keys: Sequence[BrokenKey]) -> Verification:

@@ -14,22 +14,20 @@ from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.core.errors import (
     EXIT_GENERATOR_BOUND,
     EXIT_INTERRUPTED,
-    EXIT_LOST,
     EXIT_NO_SUCCESS,
     EXIT_OK,
     EXIT_ORDER,
     EXIT_THRESHOLD,
-    EXIT_UNAVAILABLE,
-    EXIT_UNEXPLAINED_READ,
     EXIT_UNJUDGED,
-    EXIT_UNWRITTEN,
     EXIT_WORKERS,
     ExitReason,
     exit_code_of,
 )
+from confman_tui.faults.report import NOT_BACK
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
+from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series, ThresholdState
 from confman_tui.results.statistics.repeats import runs_of
 from confman_tui.results.thresholds.words import failure_words
@@ -49,19 +47,18 @@ class State(StrEnum):
 
 BOUND = "generator-bound"
 """Of a run whose limit was this program or its machine."""
-WORDS = {
-    EXIT_NO_SUCCESS: "no request succeeded",
-    EXIT_UNAVAILABLE: "unavailable too long",
-    EXIT_LOST: "writes lost",
-    EXIT_GENERATOR_BOUND: BOUND,
-    EXIT_WORKERS: "figures invalid",
-    EXIT_THRESHOLD: "threshold broken",
-    EXIT_UNEXPLAINED_READ: "reads unexplained",
-    EXIT_UNJUDGED: "writes not judged",
-    EXIT_UNWRITTEN: "files not written",
-    EXIT_INTERRUPTED: "interrupted",
+THRESHOLD_FAILED = "threshold broken"
+NO_SUCCESS = "no request succeeded"
+NO_ROUND = "no round checked"
+_SAVED_WORDS = {
+    "no round could be judged": NO_ROUND,
+    " did not come back: ": NOT_BACK,
+    " holds could not be shown": "downtime limit not checked",
+    " s was broken in ": "unavailable too long",
+    "the program was ended while it ran": "interrupted",
 }
-"""A reason in a few words, where it has none of its own."""
+"""Releases up to 0.2.0 saved no short reason, or a wrong one that they derived from the exit code. These parts of their
+texts tell the right one."""
 _LABELS = {
     "marked": "passed with warnings",
     "not judged": "inconclusive",
@@ -117,7 +114,10 @@ CUT_OFF = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it
 
 def word_of(reason: ExitReason) -> str:
     """A reason in a few words."""
-    return reason.word or WORDS.get(reason.code, "failed")
+    saved = next((word for part, word in _SAVED_WORDS.items() if part in reason.text), "")
+    if saved and reason.word in ("", NO_SUCCESS, "unavailable too long"):
+        return saved
+    return reason.word or one_line(reason.text.removeprefix(f"{DRILL_NAME}: ").partition(": ")[0], 40)
 
 
 def verdict_of(ended: ScenarioResult | DrillEnded | Series) -> Verdict:
@@ -142,12 +142,14 @@ def _of_run(result: ScenarioResult) -> Iterator[ExitReason]:
     yield from result.troubles
     yield from filter(None, (finding.reason for finding in findings_of(result)))
     if outcome.invalid:
-        yield ExitReason(EXIT_WORKERS, f"the results are invalid: {outcome.invalid}")
-    if any(run.requests == run.failures for run in runs_of(result)):
-        yield ExitReason(EXIT_NO_SUCCESS, "no request succeeded")
+        yield ExitReason(EXIT_WORKERS, f"the results are invalid: {outcome.invalid}", "figures invalid")
+    runs = runs_of(result)
+    if fruitless := sum(run.requests == run.failures for run in runs):
+        text = NO_SUCCESS + f" in {fruitless} of {len(runs)} runs" * (fruitless < len(runs))
+        yield ExitReason(EXIT_NO_SUCCESS, text, text)
     for threshold in result.thresholds:
         if threshold.failed:
-            word = "threshold unknown" if threshold.state is ThresholdState.UNKNOWN else ""
+            word = "threshold unknown" if threshold.state is ThresholdState.UNKNOWN else THRESHOLD_FAILED
             yield ExitReason(EXIT_THRESHOLD, failure_words(threshold), word)
     if (bound := result.generator_bound) is not None:
         code = EXIT_GENERATOR_BOUND if result.strict else EXIT_OK
@@ -170,7 +172,7 @@ def of_trial(result: ScenarioResult) -> list[ExitReason]:
 
 def of_capacity(series: Series, found: Capacity) -> Iterator[ExitReason]:
     """The reasons of a capacity search itself."""
-    yield from (ExitReason(EXIT_THRESHOLD, text) for text in found.unmet)
+    yield from (ExitReason(EXIT_THRESHOLD, text, THRESHOLD_FAILED) for text in found.unmet)
     if found.rps is None and not series.stopped_early:
         measured = found.failing is not None and not found.generator_bound
         yield ExitReason(EXIT_THRESHOLD if measured else EXIT_UNJUDGED, found.sentence, "no rate sustained")

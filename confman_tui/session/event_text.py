@@ -32,6 +32,7 @@ from confman_tui.results.account import (
 from confman_tui.results.headline import headline
 from confman_tui.results.late_phantoms import late_words
 from confman_tui.results.model import ScenarioResult, Series
+from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.tables.findings import GLYPHS as STATUS_GLYPHS
 from confman_tui.results.tables.findings import finding_line
 from confman_tui.results.tables.sentences import (
@@ -299,10 +300,8 @@ def _round(ended: DrillRound, name: Name, now: float) -> EventLine:
         back = f"; {name(ended.fault.node) if ended.fault else 'the node'} {ended.no_return}"
     if not ended.judged:
         return EventLine(now, "◆", f"{head} inconclusive: {ended.reason}{back}", Topic.RUNS, Level.WARNING)
-    gap = ended.election.without_writes_s if ended.election else None
-    text = (
-        f"{head}: {formatting.short_seconds(gap)} write downtime" if gap is not None else f"{head}: no write downtime"
-    )
+    (gap,) = downtimes([ended])
+    text = f"{head}: {formatting.short_seconds(gap) if gap else 'no'} write downtime"
     text += f", {stall}" if (stall := worst_stall([ended])) else ""
     return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if ended.no_return else Level.INFO)
 

@@ -26,7 +26,7 @@ from confman_tui.results.model import DrillEnded, ScenarioResult, Series, Thresh
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.tables.series_table import value_words
 from confman_tui.results.thresholds.words import failure_words
-from confman_tui.results.verdict import WORDS, verdict_of, word_of
+from confman_tui.results.verdict import THRESHOLD_FAILED, verdict_of, word_of
 
 _VERIFICATION = "acknowledged writes are kept"
 _PROGRAM = "confman-tui"
@@ -85,7 +85,7 @@ def _parts(run: RunData) -> list[tuple[str, list[TestCase]]]:
         seen = [one.finding for one in run.account.watched.health.seen]
         alarms = [one.text for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
         words = {word_of(reason) for reason in run.verdict.reasons}
-        only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and WORDS[EXIT_THRESHOLD] not in words
+        only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and THRESHOLD_FAILED not in words
         if run.verdict.exit_code != EXIT_OK and not only_alarms:
             case.result = [Failure(f"{run.verdict}: {run.watched}", run.verdict.why)]
         writable = TestCase("no alarm blocked writes")

@@ -98,9 +98,6 @@ def distributions(rounds: Sequence[DrillRound]) -> dict[str, dict[str, float | N
     return {name: distribution([value for row in judged if (value := row[name]) is not None]) for name in names}
 
 
-def spread_rows(rounds: int) -> tuple[tuple[str, str], ...]:
-    """(name, key of `distribution`) of the rows below a table of ``rounds`` judged ones: of fewer than 20, the 95th
-    percentile is the maximum, and both share a row that says so."""
-    if is_greatest(P95, rounds):
-        return (("min", "min"), ("median", "median"), ("max = p95", "max"))
-    return (("min", "min"), ("median", "median"), ("p95", "p95"), ("max", "max"))
+def spread_rows(rounds: int) -> tuple[str, ...]:
+    """The keys of `distribution` to show for this many checked rounds. Of fewer than 20, the p95 is the maximum."""
+    return ("min", "median", "max") if is_greatest(P95, rounds) else ("min", "median", "p95", "max")

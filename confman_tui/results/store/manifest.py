@@ -13,6 +13,7 @@ import msgspec
 
 from confman_tui.results.files.formats import DAMAGE, from_json, read_json, to_json, write_json
 from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.verdict import NO_ROUND, NO_SUCCESS
 
 SCHEMA_VERSION = 2
 """Version of ``run.json``, to be raised by one with every addition."""
@@ -209,7 +210,17 @@ def manifest_from(document: dict[str, Any]) -> Manifest:
     version = document.get("schema_version")
     if isinstance(version, int) and version > SCHEMA_VERSION:
         document = _understood(document)
-    return from_json(document, Manifest)
+    return _corrected(from_json(document, Manifest))
+
+
+def _corrected(manifest: Manifest) -> Manifest:
+    """Release 0.2.0 saved a drill without a checked round as one in which no request succeeded."""
+    figures = manifest.figures
+    if manifest.kind != "drill" or NO_SUCCESS not in figures.reasons:
+        return manifest
+    reasons = tuple(NO_ROUND if word == NO_SUCCESS else word for word in figures.reasons)
+    figures = msgspec.structs.replace(figures, reasons=reasons, verdict=reasons[0])
+    return msgspec.structs.replace(manifest, figures=figures)
 
 
 def _understood(document: dict[str, Any]) -> dict[str, Any]:

@@ -1,107 +1,167 @@
-"""An election drill as a table."""
+"""A drill as tables."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
-from confman_tui.core.percentiles import is_greatest
+from confman_tui.cluster.downtime.usual_gap import LEAST_WINDOW_S
+from confman_tui.core.errors import EXIT_THRESHOLD
 from confman_tui.results.account import Name, stuck_words
+from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import (
     NOTHING,
     count,
     hundredths,
     one_line,
+    rounded,
     short_node,
     wrapped,
 )
 from confman_tui.results.model import DrillEnded, DrillRound
-from confman_tui.results.statistics.drill_rounds import P95, ROUND_MEASURES, distributions, figures_of, spread_rows
+from confman_tui.results.statistics.drill_rounds import (
+    SINCE_FAULT,
+    distributions,
+    downtimes,
+    figures_of,
+    spread_rows,
+)
 from confman_tui.results.tables.election_words import term_words
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.tables.return_words import unserved_words
 from confman_tui.results.thresholds.words import threshold_line
+from confman_tui.settings.fault_kinds import ENDS_PROCESS
+from confman_tui.settings.scenarios import DRILL_NAME
 
-_HEADING = (
-    "round",
-    "fault",
-    "node",
-    "detect",
-    "elect",
-    "agree",
-    "write",
-    "90 %",
-    "downtime",
-    "stall",
-    "return",
-    "terms",
+_STEPS = ("detected", "elected", "agreed", "write ok", "90 %")
+"""The titles of `SINCE_FAULT`."""
+_COSTS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
+"""What a round cost clients, by column title."""
+_STEPS_NOTE = (
+    "seconds from the fault until: the loss of the leader was detected, a new one was elected, all nodes agreed on "
+    "it, a write succeeded, throughput was back at 90 %"
 )
-"""The columns between them are `ROUND_MEASURES`."""
-_STEPS = (
-    "seconds from the fault until the leader was seen lost (detect), a new one elected, all nodes agreed, the first "
-    "write was acknowledged, and 90 % of the rate before were back"
-)
-_STALL = "stall: the longest that one user went without a success"
-_RETURN = "return: seconds from the end of the fault until the node had caught up"
-_BACK = (
-    "times from the end of the fault; slow for: writes below 90 % of the rate before, and at which rate",
-    "failed: writes in the meantime; lost again: the leader, without another fault",
+_RECOVERY_NOTES = (
+    "seconds from the restart, resume or heal until the node responded, followed the leader, caught up",
+    "dip: seconds of write throughput below 90 % meanwhile, and its level; failed: writes meanwhile",
 )
 
 
 def drill_table(ended: DrillEnded) -> str:
-    """The rounds, their spread, the verdict on the writes and on the drill, as text of at most 100 columns."""
-    tables = filter(None, (rounds_table(ended.rounds), returns_table(ended.rounds)))
-    head = [table.text() for table in tables] or ["no round was run"]
+    """The rounds, the recoveries and the checks, as text of at most 100 columns."""
+    tables = [table.text() for table in (rounds_table(ended.rounds), returns_table(ended.rounds)) if table]
     lines = finding_lines([ended])
-    lines += [f"{short_node(one.node)} {words}" for one in ended.availability if (words := unserved_words(one))]
+    summaries = {finding.summary for finding in findings_of(ended)}
+    for reason in ended.reasons:
+        if (text := reason.text.removeprefix(f"{DRILL_NAME}: ")) not in summaries and reason.code != EXIT_THRESHOLD:
+            lines.append(f"{'✗' if reason.code else '▲'} {one_line(text, 600)}")
+    # It goes without saying for a node that we shut down.
+    ended_by_us = {one.fault.node for one in ended.rounds if one.fault and one.fault.kind in ENDS_PROCESS}
+    others = [one for one in ended.availability if one.node not in ended_by_us]
+    lines += [f"{short_node(one.node)} {words}" for one in others if (words := unserved_words(one))]
     if ended.thresholds:
         lines += ["thresholds:", *(f"  {threshold_line(threshold)}" for threshold in ended.thresholds)]
-    lines.append(ended.verdict)
-    return "\n".join([*head, *(wrapped(line) for line in lines)])
+    return "\n\n".join([*(tables or ["no round was run"]), "\n".join(map(wrapped, lines))]).rstrip()
 
 
 def rounds_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table:
-    """The rounds and their spread, in seconds."""
-    rows: list[tuple[str, ...]] = []
-    notes = []
-    for one in rounds:
-        figures, election = figures_of(one), one.election
-        fault, node = (str(one.fault.kind), one_line(name(one.fault.node), 21)) if one.fault else (NOTHING, NOTHING)
-        terms = term_words(election).replace(" to ", "→") if election and election.term_after is not None else NOTHING
-        cells = (hundredths(figures[measure]) for measure in ROUND_MEASURES)
-        rows.append((f"{one.number}{' unjudged' * (not one.judged)}", fault, node, *cells, terms))
-        notes += [f"round {one.number} inconclusive: {one.reason}"] * (not one.judged)
-        notes += [f"round {one.number}: {node} {one.no_return}"] * bool(one.no_return)
-        notes += [f"round {one.number}: {stuck_words(election, name)}"] if election and election.stuck_writes else []
-    if judged := [figures_of(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
-        spread = distributions(rounds)
-        for title, key in spread_rows(len(judged)):
-            rows.append((title, "", "", *(hundredths(spread[measure][key]) for measure in ROUND_MEASURES), ""))
-        notes += [
-            _STEPS,
-            f"downtime: no write was acknowledged, ± {max(judged):.2f} s, wherever it began",
-            _STALL,
-            _RETURN,
-        ]
-        if is_greatest(P95, len(judged)):
-            notes.append(f"of {len(judged)} round{'s' * (len(judged) != 1)} the 95th percentile is the maximum")
+    """The rounds with their spread or, for a rolling restart, their total; in seconds."""
+    table = (_rolling_table if any(one.rolling for one in rounds) else _election_table)(rounds, name)
+    notes = [*(note for one in rounds for note in _notes(one, name)), *table.notes]
+    if errors := [figures_of(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
+        precision = f"± {max(errors):.2f} s; " * any(downtimes(rounds)) + f"gaps under {LEAST_WINDOW_S:g} s count as 0"
+        notes.append(f"downtime: seconds in which the cluster accepted no write ({precision})")
+    if any(one.client_stall_s is not None for one in rounds):
+        notes.append("stall: the most seconds that one user went without a successful request")
     tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]
-    tones += ["plain"] * (len(rows) - len(tones))
-    return Table("Rounds", _HEADING, rows, notes, 3, tones, ("terms", "agree", "detect", "90 %", "write", "elect"))
+    tones += ["plain"] * (len(table.rows) - len(tones))
+    return replace(table, notes=notes, tones=tones)
+
+
+def _election_table(rounds: Sequence[DrillRound], name: Name) -> Table:
+    measures = (*SINCE_FAULT, *_COSTS.values())
+    rows = [
+        (
+            _number(one),
+            str(one.fault.kind) if one.fault else NOTHING,
+            _node(one, name),
+            *_cells(one, measures),
+            _terms(one),
+        )
+        for one in rounds
+    ]
+    if (checked := len(downtimes(rounds))) > 1:
+        spread = distributions(rounds)
+        for key in spread_rows(checked):
+            rows.append((key, "", "", *(hundredths(spread[measure][key]) for measure in measures), ""))
+    heading = ("round", "fault", "node", *_STEPS, *_COSTS, "term")
+    spare = ("agreed", "term", "detected", "90 %", "write ok", "elected")
+    return Table("Rounds", heading, rows, [_STEPS_NOTE] * any(one.election for one in rounds), 3, spare=spare)
+
+
+def _rolling_table(rounds: Sequence[DrillRound], name: Name) -> Table:
+    rows = []
+    for one in rounds:
+        role = NOTHING if one.fault is None else "leader" if one.was_leader else "follower"
+        change = "none"
+        if (election := one.election) is not None and not election.stalled:
+            change = f"{'transfer' if election.transfer else 'election'}, term {_terms(one)}"
+        rows.append(
+            (_number(one), _node(one, name), role, change, *_cells(one, _COSTS.values()), hundredths(one.votes_s))
+        )
+    if gaps := downtimes(rounds):
+        rows.append(("total", "", "", "", hundredths(rounded(sum(gaps))), *[""] * len(_COSTS)))
+    note = "rejoined: seconds from the restart until the member had caught up and was a voter"
+    return Table(
+        "Rounds", ("round", "member", "role", "leader change", *_COSTS, "rejoined"), rows, [note], 4, spare=("role",)
+    )
+
+
+def _number(round_: DrillRound) -> str:
+    return f"{round_.number}{' ?' * (not round_.judged)}"
+
+
+def _node(round_: DrillRound, name: Name) -> str:
+    return one_line(name(round_.fault.node), 21) if round_.fault else NOTHING
+
+
+def _cells(round_: DrillRound, measures: Iterable[str]) -> list[str]:
+    figures = figures_of(round_)
+    return [hundredths(figures[measure]) for measure in measures]
+
+
+def _terms(round_: DrillRound) -> str:
+    election = round_.election
+    return term_words(election).replace(" to ", "→") if election and election.term_after is not None else NOTHING
+
+
+def _notes(round_: DrillRound, name: Name) -> Iterator[str]:
+    head, election = f"round {round_.number}", round_.election
+    if not round_.judged:
+        yield f"{head} inconclusive: {round_.reason}"
+    if round_.no_return:
+        yield f"{head}: {_node(round_, name)} {round_.no_return}"
+    if election is not None and election.transfer and not round_.rolling:
+        yield f"{head}: the leader handed over (leadership transfer), so no election timeout had to pass"
+    if election is not None and election.stuck_writes:
+        yield f"{head}: {stuck_words(election, name)}"
+    if round_.back is not None and round_.back.election_s is not None:
+        yield f"{head}: the leader was lost again {round_.back.election_s:.2f} s after the node was brought back"
 
 
 def returns_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table:
-    """What the return of each round's node cost."""
-    rows = [
-        (
-            *(str(one.number), name(back.node)),
-            *map(hundredths, (back.answers_s, back.follows_s, back.caught_up_s, back.dip_s)),
-            NOTHING if back.dip_share is None else f"{100 * back.dip_share:.0f} %",
-            *(count(back.writes_failed), hundredths(back.election_s)),
-        )
-        for one in rounds
-        if (back := one.back) is not None
-    ]
-    heading = ("back", "node", "answers", "follows", "caught up", "slow for", "rate", "failed", "lost again")
-    return Table("Returns", heading, rows, _BACK * bool(rows), 2, spare=("answers", "rate", "failed", "follows"))
+    """How each round's node recovered, and what that cost."""
+    rows = []
+    for one in rounds:
+        if one.back is not None or one.return_s is not None:
+            back = one.back
+            steps = _cells(one, ("back_answers_s", "back_follows_s", "return_s"))
+            dip = NOTHING if back is None or back.dip_s is None else "none"
+            if back is not None and back.dip_s:
+                dip = f"{back.dip_s:.2f} at {100 * (back.dip_share or 0.0):.0f} %"
+            rows.append(
+                (str(one.number), _node(one, name), *steps, dip, count(back.writes_failed) if back else NOTHING)
+            )
+    heading = ("round", "recovery of", "responded", "followed", "caught up", "dip", "failed")
+    return Table("Recovery", heading, rows, _RECOVERY_NOTES * bool(rows), 2, spare=("responded", "failed", "followed"))

@@ -16,7 +16,7 @@ from confman_tui.faults.report import NOT_BACK
 from confman_tui.history.finding import Finding, Status
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.statistics.drill_rounds import downtimes, summary_of
-from confman_tui.results.verdict import of_writes
+from confman_tui.results.verdict import NO_ROUND, of_writes
 from confman_tui.session.events import DrillRound
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -119,7 +119,7 @@ def drill_verdict(
         parts.append(limit.summary)
     parts += [reason.text for reason in reasons]
     if unchecked == len(rounds):
-        reasons.append(ExitReason(EXIT_NO_SUCCESS, "no round could be checked", "no round checked"))
+        reasons.append(ExitReason(EXIT_NO_SUCCESS, "no round could be checked", NO_ROUND))
     elif unchecked and not stopped:
         text = f"{unchecked} of {len(rounds)} rounds could not be checked"
         reasons.append(ExitReason(EXIT_OK, text, "rounds not checked"))

@@ -65,7 +65,7 @@ from confman_tui.workloads.data.space import Space
 
 STOPS_WITHIN_S = 3.0
 """How long writes may go on after the second that shows that they must end."""
-INTERRUPTED = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran")
+INTERRUPTED = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran", "interrupted")
 """The reason of a run during which the program was ended."""
 
 
@@ -402,7 +402,7 @@ class ScenarioRun:
 
     def _with_troubles(self, result: ScenarioResult) -> ScenarioResult:
         """The result with the files that could not be written."""
-        unwritten = [ExitReason(EXIT_UNWRITTEN, text) for text in sorted(self._reported)]
+        unwritten = [ExitReason(EXIT_UNWRITTEN, text, "files not written") for text in sorted(self._reported)]
         return replace(result, troubles=tuple(dict.fromkeys((*result.troubles, *unwritten))))
 
     def keep(self, own: ScenarioResult) -> None:

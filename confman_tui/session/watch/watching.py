@@ -17,7 +17,7 @@ from confman_tui.results.model import ThresholdState
 from confman_tui.results.thresholds.asked import for_watch
 from confman_tui.results.thresholds.evaluation import election_figure, judged
 from confman_tui.results.thresholds.words import failure_words
-from confman_tui.results.verdict import Verdict, in_order
+from confman_tui.results.verdict import THRESHOLD_FAILED, Verdict, in_order
 from confman_tui.results.watch_words import watch_headline
 from confman_tui.session.events import ClusterChanged, ElectionMeasured, Event, FactObserved, HealthChanged, Sink
 from confman_tui.session.session import CLEAN_WITHIN_S, Session
@@ -110,7 +110,7 @@ class WatchSession(Session):
                 continue  # none of them took too long
             result = judged(threshold, value, "no election showed this step")
             if result.state is not ThresholdState.HELD:
-                yield ExitReason(EXIT_THRESHOLD, failure_words(result))
+                yield ExitReason(EXIT_THRESHOLD, failure_words(result), THRESHOLD_FAILED)
 
     def asked(self) -> int:
         """Requests sent so far, to all nodes together: polls of their health, and readings of their metrics."""
