@@ -15,7 +15,17 @@ STOPPED = "■"
 _MARKS = {State.PASSED: "✓", State.FAILED: "✗", State.MARKED: "▲", State.NOT_JUDGED: "▲"}
 _MORE = re.compile(r" \(.*\)| of [\d,]+ (acknowledged writes|requests)")
 """What a narrow line leaves out of a figure."""
-_LAST_TO_GO = ("sustain", "lost", "req/s", "p99", "client stall", "write downtime", "election")
+_LAST_TO_GO = (
+    "linearizable",
+    "restarted",
+    "sustain",
+    "lost",
+    "req/s",
+    "p99",
+    "client stall",
+    "write downtime",
+    "election",
+)
 """The figures that matter most, by a word in them."""
 
 
@@ -38,8 +48,8 @@ def parts(ended: ScenarioResult | DrillEnded | Series, name: str, look: Look) ->
     head = " ".join(filter(None, (mark(verdict), clean(name), opening(verdict))))
     found = [Part(head, style(verdict, look), 0)]
     for words in map(clean, figures_of(ended)):
-        rank = next((at for at, word in enumerate(_LAST_TO_GO, 1) if word in words), 8)
-        found.append(Part(words, look.text, rank, _MORE.sub("", words), 9))
+        rank = next((at for at, word in enumerate(_LAST_TO_GO, 1) if word in words), len(_LAST_TO_GO) + 1)
+        found.append(Part(words, look.text, rank, _MORE.sub("", words), len(_LAST_TO_GO) + 2))
     return found
 
 

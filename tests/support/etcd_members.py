@@ -118,12 +118,14 @@ class EtcdMembers:
 
 
 @contextmanager
-def etcd_members(count=3):
-    """A cluster with a leader."""
+def etcd_members(count=3, own_addresses=False):
+    """A cluster with a leader. ``own_addresses``: member N serves clients on 127.0.0.N."""
     if shutil.which("etcd") is None:
         pytest.skip("no etcd on the PATH")
     with tempfile.TemporaryDirectory(prefix="etcd-") as folder, httpx.Client(timeout=10, trust_env=False) as http:
         cluster = EtcdMembers(Path(folder), http, count)
+        for number, member in enumerate(cluster.members if own_addresses else (), 1):
+            member.url = member.url.replace("127.0.0.1", f"127.0.0.{number}")
         try:
             for member in cluster.members:
                 member.start(cluster.members)

@@ -19,7 +19,7 @@ import msgspec
 
 from confman_tui.results.files.formats import DAMAGE
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
-from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest
+from confman_tui.results.store.manifest import FILE_NAME, Manifest, corrected, read_manifest
 
 FILE = "index.sqlite"
 _SCHEMA_VERSION = 2
@@ -192,7 +192,7 @@ def _in_step(
             stale.append(name)
             continue
         with contextlib.suppress(msgspec.DecodeError, *DAMAGE):
-            found[name] = msgspec.json.decode(text, type=Manifest)
+            found[name] = corrected(msgspec.json.decode(text, type=Manifest))
     fresh: list[Manifest] = []
     for name in stamps.keys() - found.keys():
         try:

@@ -210,10 +210,10 @@ def manifest_from(document: dict[str, Any]) -> Manifest:
     version = document.get("schema_version")
     if isinstance(version, int) and version > SCHEMA_VERSION:
         document = _understood(document)
-    return _corrected(from_json(document, Manifest))
+    return corrected(from_json(document, Manifest))
 
 
-def _corrected(manifest: Manifest) -> Manifest:
+def corrected(manifest: Manifest) -> Manifest:
     """Release 0.2.0 saved a drill without a checked round as one in which no request succeeded."""
     figures = manifest.figures
     if manifest.kind != "drill" or NO_SUCCESS not in figures.reasons:

@@ -41,7 +41,8 @@ def check_faults(settings: Settings) -> None:
 
 
 def _check_commands(settings: Settings, means: FaultMeans, nodes: Sequence[str]) -> None:
-    if settings.discover and means.by_position and (settings.command == DRILL or settings.faults is not None):
+    injects = settings.command == DRILL or settings.faults is not None or not settings.headless
+    if settings.discover and means.by_position and injects:
         raise UsageError("{number} and {index} count the nodes in --nodes: with --discover, use {member} or {host}")
     shown = {}
     for kind in means.commands:
