@@ -30,7 +30,7 @@ EXIT_CODES = {
     EXIT_USAGE: "invalid usage or settings, or insufficient resources on this machine or in the cluster",
     EXIT_NO_CLUSTER: "no cluster, no leader, or a refused API key; worker: no master",
     EXIT_UNAVAILABLE: "a node did not come back after a fault, or a drill exceeded --max-unavailable",
-    EXIT_LOST: "an acknowledged write was lost or diverged, or a rejected write was applied",
+    EXIT_LOST: "a write was lost, diverged or applied though rejected; a CAS, watch or lease violation",
     EXIT_GENERATOR_BOUND: "--strict: the generator, not the cluster, was the limit of a run",
     EXIT_WORKERS: "a worker did not start, did not join or was lost: the results are invalid",
     EXIT_WORSE: "compare --fail-on worse: a metric is worse",

@@ -82,6 +82,7 @@ def resolve(
     if "config" in flags:
         config_file = _named_file(str(flags["config"]))
     file = settings_file.read(config_file) if config_file is not None else FileSettings()
+    environ = {name: value.rstrip("\r\n") for name, value in environ.items()}  # from a file with Windows line endings
     origins = origins_of(flags, environ, file, config_file)
     draft = Draft(command, {}, {})
     for setting in SETTINGS:
