@@ -52,6 +52,11 @@ class HistoryRecorder:
             finished, self._log = self.log, OperationLog()
         return finished
 
+    def log_only(self, operation: Operation) -> None:
+        """Log a write that is read back, but says nothing about write downtime."""
+        with self._lock:
+            self._log.extend([operation])
+
     def drain(self, now: float) -> Drained:
         """See `WriteStream.drain`."""
         self.settle(wait=True)

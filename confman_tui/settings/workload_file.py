@@ -160,7 +160,9 @@ def _think_time(value: object) -> tuple[float, float]:
 def _name(text: str) -> str:
     name = values.tidy(text).lower().replace("_", "-")
     if not re.fullmatch(r"[a-z][a-z0-9-]*", name) or len(name) > _MAX_NAME:
-        raise ValueError(f"{values.shown(text)} must be up to {_MAX_NAME} letters, digits and hyphens, a letter first")
+        raise ValueError(
+            f"{values.shown(text)} must be up to {_MAX_NAME} letters (a-z), digits and hyphens, a letter first"
+        )
     if _is_reserved(name):
         raise ValueError(f"{name} is the name of a built-in scenario or command; choose another")
     return name

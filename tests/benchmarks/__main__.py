@@ -30,6 +30,7 @@ ALL: dict[str, tuple[list[str], list[str]]] = {
     "replay": ([], ["--seconds", "600", "--seeks", "5"]),
     "demo_cluster": ([], []),
     "streams": ([], ["--count", "3", "--seconds", "1"]),
+    "workload_scaling": ([], ["--keys", "500"]),
     "seeding": ([], ["--entries", "1000"]),
     "run_store": ([], ["--runs", "200", "--seconds", "5"]),
 }

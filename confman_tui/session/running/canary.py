@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import asyncio
 
+from confman_tui.checks.recorder import HistoryRecorder
+from confman_tui.history.operation import Operation
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.target.connection import Connection
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
@@ -16,6 +18,19 @@ from confman_tui.workloads.probe import WriteProbe
 INTERVAL_S = 0.2
 _MAX_IN_FLIGHT = 4
 """They share the session's client, whose other requests must not wait for them."""
+
+
+class _Unmeasured:
+    """Keeps canaries out of write downtime: a pause of the session's loop would look like an outage."""
+
+    def __init__(self, recorder: HistoryRecorder) -> None:
+        self._recorder = recorder
+
+    def started(self, at: float) -> None:
+        """Not announced, so that the real probe keeps its pace."""
+
+    def ended(self, operation: Operation, /) -> None:
+        self._recorder.log_only(operation)
 
 
 async def write_canaries(cluster: Connection, run: ScenarioRun) -> None:
@@ -27,7 +42,7 @@ async def write_canaries(cluster: Connection, run: ScenarioRun) -> None:
     # Without nodes of its own to try, the probe writes only when it is nudged.
     probe = WriteProbe(
         cluster.client,
-        monitor.book,
+        _Unmeasured(monitor.book),
         lambda: None,
         tuple,
         probe_s=INTERVAL_S,
