@@ -1,0 +1,88 @@
+"""Client stall: the meter by itself, and the real engine against a server that stalls or refuses."""
+
+import pytest
+
+from confman_tui.load.run_model import SecondSample
+from confman_tui.load.stalls import StallMeter
+from confman_tui.load.totals import RunTotals
+from confman_tui.load.workers.merge import SecondsMerger
+from confman_tui.session.monitors.stall_log import StallLog
+from tests.support.load_runs import plan, second_of
+from tests.support.waiting import DEADLINE_S, wait_for
+
+
+def test_think_time_is_no_stall():
+    meter = StallMeter()
+    for at in (0, 60):
+        meter.sent(0, at)
+        meter.succeeded(0, at + 0.25, "a")
+    assert meter.cut(100) == (0.25, [], 0)
+
+
+def test_failures_and_back_off_add_up_but_think_time_between_them_does_not():
+    meter = StallMeter()
+    meter.sent(3, 0)
+    meter.failed(3)
+    meter.thinks(3, 2.25)
+    assert meter.cut(30) == (2.25, [3], 1)
+    meter.sent(3, 60)
+    meter.succeeded(3, 60.5, "a")
+    assert meter.cut(61) == (2.75, [3], 0)
+    assert meter.cut(62) == (0, [], 0)
+
+
+def test_a_request_in_flight_counts_before_it_ends():
+    meter = StallMeter()
+    meter.sent(0, 0)
+    assert meter.cut(5) == (5, [0], 1)
+
+
+def test_in_an_open_loop_a_failed_user_waits_until_its_node_serves_anyone():
+    meter = StallMeter()
+    meter.sent(0, 0)
+    meter.failed(0)
+    meter.idles(0, lambda node: node == "a")
+    for at, node in ((1, "b"), (4, "a")):
+        meter.sent(1, at)
+        meter.succeeded(1, at, node)
+    assert meter.cut(50) == (4, [0], 0)
+
+
+def test_workers_add_up_to_the_longest_stall_and_distinct_users_without_the_warm_up():
+    merger, totals = SecondsMerger(0), RunTotals(0, warmup_s=1)
+    for worker, number, stall_s, users in (("a", 1, 9, [7]), ("a", 2, 1, [0]), ("b", 2, 3, [5]), ("a", 3, 2, [0])):
+        merger.add(worker, number, second_of(number - 1, number, client_stall_s=stall_s, stalled=users))
+    for second in merger.rest():
+        totals.add(second)
+    outcome = totals.outcome(3, stopped_early=False)
+    assert (outcome.client_stall_s, outcome.stalled_users) == (3, 2)
+
+
+def test_a_stall_counts_to_its_end_for_the_period_it_began_in():
+    log, totals = StallLog(), RunTotals(0)
+    seconds = [(0.1, [], 0), (1, [0, 1], 2), (2, [0, 1], 1), (2.5, [1], 0), (0.1, [], 0), (9, [4], 1)]
+    for at, (stall_s, users, ongoing) in enumerate(seconds):
+        log.add(
+            totals.add(second_of(at, at + 1, users=5, client_stall_s=stall_s, stalled=users, still_stalled=ongoing))
+        )
+    assert log.between(1.1, 1.5) == (2.5, 2)
+    assert log.between(4.1, 4.5) == (0.1, 0)
+    assert log.between(10, 11) is None
+    assert (log.settled_after(1.5), log.settled_after(5.5)) == (True, False)
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize("rate", [None, 40])
+def test_requests_that_fail_at_once_are_a_stall_as_long_as_the_outage(engine, server, rate):
+    engine.set_targets(server.url, (server.url,))
+    server.control(mode="no_leader")
+    samples: list[SecondSample] = []
+    running = engine.run(plan(seconds=None, rate=rate, wait_s=(0.05, 0.1)), on_sample=samples.append, observer=None)
+    wait_for(lambda: sum(sample.failures > 0 for sample in samples) >= 2)
+    first, second, *_ = (sample for sample in samples if sample.failures)
+    server.control(mode="ok")
+    wait_for(lambda: samples[-1].ok and not samples[-1].still_stalled)
+    engine.stop_run()
+    outcome = running.result(DEADLINE_S)
+    assert second.end - first.end <= outcome.client_stall_s <= outcome.ended - outcome.started
+    assert outcome.stalled_users > 0
