@@ -39,6 +39,7 @@ _OF_CAPACITY = {
     "threshold": "such as 'write.p(99)<20ms' (default: p99 < 50 ms)",
     "step": "length of a trial (default: 10s)",
     "rate": "rate of the first trial (default: 100)",
+    "workload": "a TOML file, ycsb-a, ycsb-b or kubernetes",
     "users": "concurrent requests (default: as the rate needs, up to 256)",
     "warmup": "unmeasured seconds before each trial, at least 1",
     "repeat": "number of searches, for compare (default: 1)",
@@ -46,7 +47,19 @@ _OF_CAPACITY = {
 """Likewise for ``capacity``."""
 _MOST_USED = {
     BENCH: (
-        *("demo", "nodes", "api-key", "tier", "headless", "scenario", "users", "duration", "payload", "rate"),
+        *(
+            "demo",
+            "nodes",
+            "api-key",
+            "tier",
+            "headless",
+            "scenario",
+            "workload",
+            "users",
+            "duration",
+            "payload",
+            "rate",
+        ),
         *("faults", "threshold", "label", "output-dir", "json"),
     ),
     DRILL: ("demo", "nodes", "api-key", "allow-faults", "fault", "rounds", "max-unavailable", "label", "json"),

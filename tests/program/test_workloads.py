@@ -75,3 +75,10 @@ def test_a_rollback_is_found_although_every_key_is_overwritten_afterwards(tmp_pa
                     node.entries = {place: held for place, held in node.entries.items() if key[4:10] not in place[1]}
 
     assert lost(run_against(roll_back, ["overwrite"], tmp_path)) == 2
+
+
+def test_a_drill_with_too_few_writes_is_refused_at_once(tmp_path):
+    flags = workload_flags(tmp_path, ["get", "overwrite"], rate=4)
+    done = run(["drill", "--demo", "--demo-ports", "auto", *flags], tmp_path)
+    assert done.returncode == 2
+    assert "at least 5 writes per second, but mix sends 2" in done.stderr

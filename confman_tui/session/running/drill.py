@@ -32,7 +32,7 @@ from confman_tui.results.verdict import BOUND, in_order, of_load
 from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
 from confman_tui.session.running.conclusion import conclude
 from confman_tui.session.running.drill_rounds import run_rounds
-from confman_tui.session.running.drill_rules import DrillPlan, nodes_down
+from confman_tui.session.running.drill_rules import LEAST_RATE, DrillPlan, nodes_down
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import announce, new_run, plan_for, settings_here, under_way
 from confman_tui.session.saving.run_recorder import ScenarioRun
@@ -58,6 +58,10 @@ async def run_drill(session: Session) -> DrillEnded | None:
     """
     load = session.settings.drill_scenario
     refuse_writes(session.settings.read_only, (load.name,))
+    rate = session.settings.rate or load.rate
+    if load.workload.name and rate and 0 < rate * load.write_share < LEAST_RATE:
+        sent = f"{load.name} sends {rate * load.write_share:.2g}"
+        raise UsageError(f"a drill needs at least {LEAST_RATE:g} writes per second, but {sent}; raise --rate")
     if not load.write_share:
         raise UsageError(
             f"a drill measures write downtime, but {load.name} only reads; give it an operation that writes"
