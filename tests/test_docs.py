@@ -46,7 +46,7 @@ def test_every_flag_named_exists(page):
     others = {"--help", "--help-keys", "--help-thresholds", "--help-all", "--version"}
     # of pytest, of Locust and of the benchmarks
     foreign = {"--linters", "--hypothesis-profile", "--snapshot-update", "--host", "--quick", "--warm", "--rounds"}
-    assert named <= {setting.flag for setting in SETTINGS} | others | foreign
+    assert named <= {flag for setting in SETTINGS for flag in (setting.flag, setting.alias)} | others | foreign
 
 
 @pytest.mark.parametrize("line", shell_lines())

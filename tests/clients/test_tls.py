@@ -79,8 +79,18 @@ async def test_a_good_certificate_is_taken(authority):
             False,
             "its certificate is signed by a CA that is not trusted here (--ca-file FILE names one)",
         ),
-        ("nowhere.example", False, True, "its certificate is for another host"),
-        ("127.0.0.2", False, True, "its certificate is for another host"),
+        (
+            "nowhere.example",
+            False,
+            True,
+            "its certificate is for another host (--tls-server-name NAME sets the expected one)",
+        ),
+        (
+            "127.0.0.2",
+            False,
+            True,
+            "its certificate is for another host (--tls-server-name NAME sets the expected one)",
+        ),
         ("127.0.0.1", True, True, "its certificate has expired"),
     ],
 )

@@ -79,6 +79,12 @@ async def interrupted_in(session, work, there):
             await session.close()
 
 
+async def open_and_seed(session):
+    await session.open()
+    if session.is_open:
+        await session.seed_if_needed()
+
+
 def in_phase(recorded, phase):
     return any(one.phase is phase for one in recorded.of(PhaseChanged))
 
@@ -108,7 +114,7 @@ async def test_while_it_opens(phase, drips, cluster, tmp_path):
     stalls, changed = OPENING[phase]
     session, _ = session_on(cluster, tmp_path, **changed)
     cluster.stall(stalls, drips=drips)
-    await interrupted_in(session, session.open(), lambda: cluster.stalled)
+    await interrupted_in(session, open_and_seed(session), lambda: cluster.stalled)
     assert not session.results
 
 
@@ -136,7 +142,7 @@ SLOW = {"putting back", "removing", "claiming another tier", "a sweep"}
 async def test_while_something_runs(phase, cluster, tmp_path):
     stalls, work = RUNNING[phase]
     session, recorded = session_on(cluster, tmp_path)
-    await session.open()
+    await open_and_seed(session)
     await session.cluster.monitor.observer.stop_probe()
     cluster.stall(stalls, drips=True)
     await interrupted_in(session, work(session), lambda: cluster.stalled)
@@ -151,7 +157,7 @@ async def test_while_something_runs(phase, cluster, tmp_path):
 async def test_while_it_verifies(cluster, tmp_path):
     session, _ = session_on(cluster, tmp_path)
     session.settings = replace(session.settings, duration_s=0.3)
-    await session.open()
+    await open_and_seed(session)
     cluster.stall(lambda method, path: method == "GET" and "/config" in path and "configs" not in path, drips=True)
     await interrupted_in(session, run_series(session, ["write-1u"]), lambda: cluster.stalled)
     (result,) = session.results
@@ -162,7 +168,7 @@ async def test_while_it_verifies(cluster, tmp_path):
 @pytest.mark.heavy
 async def test_while_no_node_leads(cluster, tmp_path):
     session, recorded = session_on(cluster, tmp_path)
-    await session.open()
+    await open_and_seed(session)
     cluster.stalling.leader = None
     cluster.stalling.not_ready = {0, 1, 2}
     await until(lambda: session.cluster.monitor.view.leader is None)
@@ -177,7 +183,7 @@ async def test_while_a_drill_waits_for_recovery(tmp_path):
         given = settings_for(",".join(nodes.urls), tmp_path)
         settings = replace(given, wait_s=HOUR_S, allow_faults=True, fault="pause")
         session = Session(settings, recorded, make_demo)
-        await session.open()
+        await open_and_seed(session)
         await interrupted_in(session, run_drill(session), lambda: recorded.of(FaultCaused))
         (ended,) = recorded.of(DrillEnded)
         assert "stopped" in ended.verdict.lower()
@@ -187,7 +193,7 @@ async def test_while_a_drill_waits_for_recovery(tmp_path):
 async def test_while_it_cleans(cluster, tmp_path):
     """The first signal in the cleaning at the program's end, which nobody asked to hurry before."""
     session, recorded = session_on(cluster, tmp_path)
-    await session.open()
+    await open_and_seed(session)
     cluster.stall(removal)
     task = asyncio.ensure_future(session.close(within_s=HOUR_S))
     await until(lambda: cluster.stalled)
@@ -202,7 +208,7 @@ async def test_while_it_cleans(cluster, tmp_path):
 async def test_a_cleaning_that_gets_on_is_not_cut_short(cluster, tmp_path, monkeypatch):
     monkeypatch.setattr("confman_tui.session.patience.STALLED_S", DEADLINE_S)
     session, recorded = session_on(cluster, tmp_path)
-    await session.open()
+    await open_and_seed(session)
     assert cluster.stalling.namespaces
     session.interrupt()
     await session.close()

@@ -10,7 +10,7 @@ from confman_tui.settings import Rank, Settings, check_keys, resolve, themes
 from confman_tui.settings.options import SETTINGS
 
 _SECRET = "s3cret-of-the-test"
-_DERIVED = {"command", "words", "keys", "clean_tier", "user_steps", "payload_steps"}
+_DERIVED = {"command", "words", "keys", "clean_tier", "user_steps", "payload_steps", "rate_steps"}
 """Fields that no setting fills by itself."""
 
 
@@ -72,6 +72,9 @@ _TEXTS = {
     "consistency": "serializable",
     "ca-file": "ca.pem",
     "insecure": "true",
+    "tls-server-name": "node.test",
+    "max-connections": "500",
+    "max-rate": "900",
     "discover": "true",
     "routing": "pinned",
     "keepalive": "5s",
@@ -164,13 +167,17 @@ _AS_THE_DEFAULT = {
     "keys",
     "clean_tier",
     "user_steps",
+    "rate_steps",
+    "config",
+    "context",
+    "from_env",
     "payload_steps",
 }
 """Fields of `Settings` that no text in `_TEXTS` changes."""
 
 
 def test_every_setting_can_come_from_the_environment_and_the_file(tmp_path):
-    assert set(_TEXTS) == {
+    assert {*_TEXTS, "context"} == {
         setting.name for setting in SETTINGS if not setting.flag_only and (setting.in_file or not setting.env_only)
     }
     environ = {"CONFMAN_BENCH_" + name.upper().replace("-", "_"): text for name, text in _TEXTS.items()}

@@ -58,9 +58,9 @@ def test_what_recorded_answers_mean(what, file, meaning, not_done):
 def test_the_same_status_means_different_things_by_its_message():
     said = [(503, "etcdserver: no leader"), (503, "etcdserver: request timed out"), (504, "context deadline exceeded")]
     outcomes = [ETCD.outcome(code, json.dumps({"code": 14, "message": text}).encode()) for code, text in said]
-    assert [one.not_done for one in outcomes] == [True, False, True]
+    assert [one.not_done for one in outcomes] == [True, False, False]
     # 3.4 has no message, and another status
-    assert ETCD.outcome(500, b'{"error":"context deadline exceeded","code":2}').not_done
+    assert ETCD.outcome(500, b'{"error":"context deadline exceeded","code":2}')[:2] == (Meaning.NO_LEADER, False)
     full = ETCD.outcome(429, b'{"code":8,"message":"etcdserver: mvcc: database space exceeded"}')
     assert (full.meaning, full.not_done) == (Meaning.FULL, False), "it is also said of a write that was applied"
 

@@ -41,7 +41,18 @@ def test_the_list_has_a_row_for_each_run(tmp_path):
     assert heading.split("  ")[0] == "run"
     assert newest.split()[0] == folders[1].id
     assert newest.endswith("aborted")
-    assert oldest.split() == [folders[0].id, "before", "88.0", "110", "12", "1", "-", "0", "ok"]
+    assert oldest.split() == [
+        folders[0].id,
+        "before",
+        folders[0].manifest.cluster.name,
+        "88.0",
+        "110",
+        "12",
+        "1",
+        "-",
+        "0",
+        "ok",
+    ]
     assert said(tmp_path, "list") == said(tmp_path)
 
 

@@ -34,9 +34,6 @@ def test_the_table_of_a_series():
         "write-10u: after a redirect: 3 requests",
         "read-10u: after a redirect: 3 requests",
         "peak read throughput: 531.0 req/s (read-10u: 10 users without think time)",
-        "peak write throughput: 88.0 req/s (write-10u: 10 users with think time of 50 to 100 ms)",
-        "no ratio of reads to writes: no scenarios that only read and only write ran with as many users and",
-        "    the same think time (read-10u and write-stress-10u do)",
         "✓ durability passed: 0 lost (1,320 acknowledged, 1,320 read back; 4 indeterminate, 1 applied)",
         "▲ write downtime warning: 1.62 s",
         "elections: 1",
@@ -82,13 +79,11 @@ def _peaks(*results):
 
 
 def test_peaks_of_like_with_like_have_a_ratio():
-    """write-10u's users pause and read-10u's don't: only write-stress-10u can be set against it, which the original
-    suite leaves out of its peak."""
+    """write-10u's users pause and read-10u's don't: only write-stress-10u can be set against it."""
     lines = _peaks(_rates("write-10u", 0, 110), _rates("read-10u", 600, 0), _rates("write-stress-10u", 0, 120))
     assert lines == [
         "peak read throughput: 600.0 req/s (read-10u: 10 users without think time)",
-        "peak write throughput: 120.0 req/s (write-stress-10u: 10 users without think time); without it, as the "
-        "original suite counts: 110.0 (write-10u: 10 users with think time of 50 to 100 ms)",
+        "peak write throughput: 120.0 req/s (write-stress-10u: 10 users without think time)",
         "reads to writes, 10 users each, without think time: 5.00 (read-10u to write-stress-10u)",
     ]
 
@@ -104,8 +99,13 @@ def test_peaks_of_like_with_like_have_a_ratio():
         _rates("nobody-knows", 0, 50),
     ],
 )
-def test_peaks_of_unlike_runs_have_none_and_say_why(write):
-    assert _peaks(_rates("read-10u", 600, 0), write)[-1].startswith("no ratio of reads to writes: no scenarios that")
+def test_peaks_of_unlike_runs_have_no_ratio(write):
+    assert _peaks(_rates("read-10u", 600, 0), write)[-1].startswith("peak ")
+
+
+def test_think_time_or_a_fixed_rate_has_no_peak():
+    paced = _rates("write-stress-10u", 0, 120, rate=120.0)
+    assert _peaks(_rates("write-10u", 0, 110), _rates("mixed-10u", 200, 50), paced) == []
 
 
 def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():

@@ -156,8 +156,9 @@ async def test_removing_leftovers_that_is_stopped_claims_nothing(cluster, tmp_pa
         await changes.remove_leftovers(session)
         assert "removed" not in recorded.texts()
         assert "still there" in recorded.texts()
+        left = sum(name.startswith("bench-large-") for name in await namespaces(cluster))
         await changes.remove_leftovers(session)
-        assert "20 namespaces of earlier runs removed" in recorded.texts()
+        assert f"{left} namespaces of earlier runs removed" in recorded.texts()
         assert LeftoversFound(()) in recorded.events, "so that its key goes away"
     assert await namespaces(cluster) == set()
 
