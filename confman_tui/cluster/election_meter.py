@@ -53,6 +53,7 @@ class ElectionMeter:
         self._view: ClusterView | None = None
         self._causes = faults
         self._transfers = transfers
+        self._election_timeout_s = timeout_s
         self._answers = AnswerLog(timeout_s)
         self._leading_since = 0.0
         self._term: int | None = None
@@ -169,11 +170,19 @@ class ElectionMeter:
             ended = self._end(opened, seen.at)
         known = fact.term if fact.term is not None else self._term
         lost_seen = max(fact.at, fact.seen)
+        if self._view is not None and all(one.node != node for one in self._view.nodes):
+            seen = Step(seen.at, seen.at - self._last_sign_of_unlisted(seen.at - seen.uncertainty))
         self._open = opened = OpenElection(None, seen.at - seen.uncertainty, node, known, seen, lost_seen)
         opened.load_since = max(self._load_since, self._calm_since)
         opened.fell, opened.leading_since = seen.at, self._leading_since
         self._explain(opened)
         return ended
+
+    def _last_sign_of_unlisted(self, last_named: float) -> float:
+        """Followers name a dead leader for up to an election timeout, so only a write proves that it still worked."""
+        gap = self._writes.history.longest_gap(last_named, last_named)
+        written = gap[0].start if gap is not None else self._writes.last_ack or 0.0
+        return min(last_named, max(written, last_named - self._election_timeout_s, self._leading_since))
 
     def _explain(self, opened: OpenElection) -> None:
         opened.fault = self._causes.blame(opened.old_leader, opened.lost.at)
@@ -225,7 +234,7 @@ class ElectionMeter:
         tried = self._writes.last_started
         unwritten = tried is None or tried < opened.origin - SLACK_S
         quiet = unwritten and now - opened.serving_seen > 1.0
-        settled = opened.agree is not None or bool(self._causes.isolated)
+        settled = opened.agree is not None or bool(self._causes.isolated) or opened.term_after is None
         return given_up or (settled and (quiet or opened.is_written(self._writes)))
 
     def _end(self, opened: OpenElection, now: float) -> tuple[Election, ...]:

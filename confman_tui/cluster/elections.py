@@ -143,4 +143,6 @@ class Election:
     @property
     def stalled(self) -> bool:
         """Whether the old leader goes on in its term: it was lost for a while, but no other was elected."""
-        return self.new_leader is not None and self.term_after is not None and self.term_after == self.term_before
+        if self.term_after is None:  # a client agent reports no term
+            return self.new_leader is not None and self.new_leader == self.old_leader
+        return self.new_leader is not None and self.term_after == self.term_before

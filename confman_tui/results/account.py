@@ -280,6 +280,8 @@ def election_words(election: Election, name: Name = short_node) -> str:
     """``127.0.0.1:6200 elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (you)``."""
     how = "leads again, still" if election.stalled else "took over" if election.transfer else "elected"
     words = f"{name(election.new_leader)} {how} in term {election.term_after}"
+    if election.term_after is None:
+        words = f"{name(election.new_leader)} {'leads again' if election.stalled else 'elected'}"
     if election.new_leader is None:
         words = "election without a winner"
     words += "" if election.serving_s is None else f" after {election.serving_s:.2f} s"

@@ -52,6 +52,7 @@ _TRUE: Final = b"true"
 _LEADER: Final = Request("GET", "/v1/status/leader")
 _SERVERS: Final = Request("GET", "/v1/operator/raft/configuration?stale")
 _SERVER_ID: Final = re.compile(r" ID:(\S+)")
+_AGENT_RETRIES: Final = 4
 _REMEMBERED_POLLS: Final = 40
 """After so many polls without a change, term and vote are asked for again."""
 _EARLY_POLLS: Final = (1, 3, 7, 15)
@@ -338,15 +339,13 @@ class _Roles:
         self._polls = 0
         """Since the last change."""
         self._may_list = True
+        self._errors = 0
 
     def status(self, code: int, body: bytes) -> Status | None:
         asked, self.status_request = self.status_request, self._consul.status_request
         known = self._known
         if known is not None and known.proxy:
-            # A client agent gets the leader from a server.
-            self.status_request = _LEADER
-            leader = line(body.decode("utf-8", "replace")).strip('"') if code == 200 else ""
-            return replace(known, ready=bool(leader), leader=leader or None)
+            return self._of_client_agent(known, code, body)
         if known is not None and asked is _LEADER:
             self._polls += 1
             if code != 200 or body.strip() != json.dumps(known.leader).encode():
@@ -373,6 +372,16 @@ class _Roles:
         if known.vitals is not None:
             self._known = replace(known, vitals=None)  # they are true only of this moment
         return known
+
+    def _of_client_agent(self, known: Status, code: int, body: bytes) -> Status | None:
+        """The agent gets the leader from one server. If that is down it fails, and uses another next time."""
+        self.status_request = _LEADER
+        if code != 200 and self._errors < _AGENT_RETRIES:
+            self._errors += 1
+            return None
+        self._errors = 0
+        leader = line(body.decode("utf-8", "replace")).strip('"') if code == 200 else ""
+        return replace(known, ready=bool(leader), leader=leader or None)
 
 
 class _Writer:

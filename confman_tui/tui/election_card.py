@@ -187,10 +187,14 @@ def card(
         lines[-1] = lines[-1] + Content.assemble((" · ", look.dim), (gap, loud))
         gap = ""
     room = width - len(_INDENT)
-    below = [bar(election, min(room, MOST_BAR), look, now=now)]
-    below += step_words(election, room, look, ongoing=ongoing, last=(gap, loud))
+    below: list[Content] = []
     if stall := worst_stall([election]):
-        below.append(Content.assemble((fit(str(stall), room), f"bold {look.alarm if stall.users else look.text}")))
+        # above the steps, which a small pane cuts off
+        both = [f"{gap} · {stall}"] if gap and len(f"{gap} · {stall}") <= room else [gap, str(stall)]
+        style = f"bold {look.alarm}" if stall.users else loud
+        below, gap = [Content.assemble((fit(part, room), style)) for part in both if part], ""
+    below.append(bar(election, min(room, MOST_BAR), look, now=now))
+    below += step_words(election, room, look, ongoing=ongoing, last=(gap, loud))
     below += [Content.assemble((part, look.dim)) for part in wrap(clean(_why(election, names)), room, _MOST_REASONS)]
     return [*lines, *(Content(_INDENT) + line for line in below)]
 

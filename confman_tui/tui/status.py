@@ -96,7 +96,8 @@ def led(watched: Watched, frame: Frame, look: Look) -> Part:
             4,
         )
     name = name_of(view.leader, state.names)
-    return Part(f" ★ {name} leads, term {view.term} ", look.pill(look.good), 0, f" ★ {name} leads ", 4)
+    term = "" if view.term is None else f", term {view.term}"
+    return Part(f" ★ {name} leads{term} ", look.pill(look.good), 0, f" ★ {name} leads ", 4)
 
 
 def elections(watched: Watched, look: Look) -> Part:

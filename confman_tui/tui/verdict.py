@@ -46,9 +46,12 @@ def parts(ended: ScenarioResult | DrillEnded | Series, name: str, look: Look) ->
     of the writes give way last."""
     verdict = verdict_of(ended)
     head = " ".join(filter(None, (mark(verdict), clean(name), opening(verdict))))
+    hit = not isinstance(ended, Series) and ended.stall is not None and ended.stall.users > 0
     found = [Part(head, style(verdict, look), 0)]
     for words in map(clean, figures_of(ended)):
         rank = next((at for at, word in enumerate(_LAST_TO_GO, 1) if word in words), len(_LAST_TO_GO) + 1)
+        if hit and ("client stall" in words or "write downtime" in words):
+            rank = _LAST_TO_GO.index("lost") + 1  # after an incident they matter more than speed
         found.append(Part(words, look.text, rank, _MORE.sub("", words), len(_LAST_TO_GO) + 2))
     return found
 

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from confman_tui.systems import SYSTEMS
 from tests.support.consul import consul_cluster
 from tests.support.program import run
 
@@ -43,3 +44,15 @@ def test_agents_of_different_clusters_are_refused(consul, single, tmp_path, kind
     assert done.returncode == 2, done.stderr
     assert "different clusters" in done.stderr
     assert single.keys() == []
+
+
+def test_a_client_agent_whose_server_is_down_is_asked_again(single):
+    reader = SYSTEMS["consul"].status_reader()
+
+    def ask():
+        response = single.http.get(single.clients[0].url + reader.status_request.path)
+        return reader.status(response.status_code, response.content)
+
+    assert ask() is None
+    assert reader.status(500, b"rpc error making call: EOF") is None
+    assert ask().ready

@@ -156,3 +156,17 @@ def test_a_watch_reports_a_replacement_at_the_same_address(tmp_path):
             events = {line["event"]: line for line in map(json.loads, interrupt(program).splitlines())}
     assert events["member_removed"]["node"] == events["member_promoted"]["node"] == old.url
     assert "node_wrong" not in events
+
+
+def test_an_election_counts_from_the_last_write_if_the_dead_leader_was_unlisted(tmp_path):
+    with etcd_members(3) as cluster:
+        leader, follower = cluster.leader(), cluster.followers()[0]
+        flags = ["--scenario", "write-10u", "--duration", "80s", "--request-timeout", "2s", "--nodes", follower.url]
+        with started([*BENCH, *flags], tmp_path) as program:
+            wait_for_load(program, cluster)
+            leader.kill()
+            program.wait_said("client stall")
+            (row,) = json.loads(interrupt(program))["scenarios"]
+    election = row["elections"][0]
+    assert election["serving_s"] > 0.7, "followers wait for about a second, and name the dead leader meanwhile"
+    assert election["cause"] not in ("spurious", "transfer")

@@ -235,4 +235,5 @@ def window_mark(window: WriteWindow) -> str:
 def election_mark(election: Election) -> str:
     """A new leader: ``leader 127.0.0.1:6200, term 7``; one that was lost for a while: ``leader … again, term 7``."""
     again = " again" if election.stalled else ""
-    return f"leader {short_node(election.new_leader)}{again}, term {election.term_after}"
+    term = "" if election.term_after is None else f", term {election.term_after}"
+    return f"leader {short_node(election.new_leader)}{again}{term}"
