@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.watched import Watched
 from confman_tui.results.formatting import seconds
 
@@ -29,7 +30,9 @@ def watch_headline(watched: Watched, now: float) -> str:
     when = since(watched.began, now) if watched.began is not None else "so far"
     if changes := len(watched.member_changes):
         leaderless += f", {changes} membership change{'s' * (changes != 1)}"
-    return f"{many or 'no'} election{'s' * (many != 1)} {when}{causes}, {leaderless}"
+    down = [seen.finding.subject for seen in watched.health.seen if seen.finding.kind is Problem.MEMBER_DOWN]
+    were_down = f", {' and '.join(down)} {'was' if len(down) == 1 else 'were'} down" if down else ""
+    return f"{many or 'no'} election{'s' * (many != 1)} {when}{causes}, {leaderless}{were_down}"
 
 
 def pace_words(poll_s: float, alert_s: float, probe_s: float | None) -> str:

@@ -94,6 +94,8 @@ def apply(state: UiState, event: Event, now: float) -> bool:
             state.names = display_names(nodes, state.health)
         return event.news
     if isinstance(event, HealthChanged):
+        if state.watched is not None:
+            state.watched.health.take(event.health)
         known, state.health = state.health, event.health
         if known is not None and not event.news:
             return False

@@ -72,7 +72,7 @@ def words(board):
     return found
 
 
-SHORT_FORMS = {"other", "graph", "table", "entries", "before", "theme", "picture"}
+SHORT_FORMS = {"other", "graph", "table", "start", "entries", "before", "theme", "picture"}
 """Words that other sizes show than the largest."""
 
 

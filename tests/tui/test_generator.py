@@ -90,7 +90,7 @@ async def without_toasts(board):
 
 
 async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
-    async with open_screen(tmp_path) as board:
+    async with open_screen(tmp_path, (130, 40)) as board:
         now = board.clock.now
         await board.emit(*started(now), second(now, engine_cpu=0.2, hub_lag_s=0.004))
         assert "generator ● ok  cpu 20 %  loop lag 4.0 ms" in board.lines()[0]

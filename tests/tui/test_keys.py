@@ -43,6 +43,7 @@ from confman_tui.tui.screens.tier import TierDialog
 from confman_tui.tui.textual_hacks import CellsUpdate
 from confman_tui.tui.widgets.cards import NodeCard
 from tests.support import screen_story
+from tests.support.health import view_of
 from tests.support.screen import open_screen
 from tests.support.waiting import until
 
@@ -258,7 +259,7 @@ async def test_e_starts_the_drill_and_v_shows_it(tmp_path):
         assert isinstance(board.app.screen, RoundsDialog), "the verdict opens by itself"
         await board.drawn()
         text = board.text()
-        assert "passed: 2 of 3 rounds checked, 1.62 s write downtime" in text
+        assert "passed: 2 of 3 rounds checked, 1.62 s write downtime" in text, text
         assert "inconclusive: too few writes" in text
         await board.press("escape", "v")
         assert isinstance(board.app.screen, RoundsDialog)
@@ -293,15 +294,15 @@ async def test_e_asks_for_fault_and_rounds(tmp_path):
 @pytest.mark.parametrize(
     ("change", "why"),
     [
-        ({"demo": False, "faults": ()}, "start with --allow-faults"),
-        ({"nodes": screen_story.NODES[:2]}, "at least three nodes, and these are 2"),
+        (replace(screen_story.configuration(), demo=False, faults=()), "start with --allow-faults"),
+        (ClusterChanged(view_of("Lfl", screen_story.START + 3), 0.0), "at least three voters, and these are 2"),
     ],
     ids=["no demo", "two"],
 )
 async def test_the_drill_is_not_offered_where_it_is_refused(change, why, tmp_path):
     async with open_screen(tmp_path) as board:
         assert "e election drill" in board.text()
-        await board.emit(replace(screen_story.configuration(), **change))  # type: ignore[arg-type]
+        await board.emit(change)
         assert "e election drill" not in board.text()
         await board.press("e")
         assert board.at_home()
@@ -356,7 +357,7 @@ async def test_a_drill_that_lacks_a_node_says_which(tmp_path):
         assert board.app.state.config is not None
         await board.emit(replace(board.app.state.config, demo=False, faults=HURTING))
         await board.press("e")
-        assert board.toasts()[-1] == "A drill needs every node: :6200 is refused.", "whose is it?"
+        assert board.toasts()[-1] == "A drill needs every node: :6200 is down.", "whose is it?"
         await board.emit(FaultCaused(Fault(FaultKind.KILL, screen_story.NODES[1], board.clock.now)))
         await board.press("e")
         assert board.toasts()[-1] == "A drill needs every node: :6200 is down; r brings it back."
@@ -410,7 +411,7 @@ async def test_enter_opens_the_details_of_a_row(tmp_path):
         await board.drawn()
         text = board.text()
         assert "p99.99" in text
-        assert "0 of 3,088 acknowledged writes lost" in text
+        assert "0 of 3,088 acknowledged writes lost" in text, text
         assert "latency histogram" in text
         await board.press("escape", "down", "enter")
         text = board.text()
@@ -535,7 +536,7 @@ async def test_keys_and_rows_are_clicked(tmp_path):
         await board.pilot.click(table, offset=(20, 3))
         await board.pilot.pause()
         assert board.toasts() == ["write-10u has not run yet; 2 starts it."]
-        await board.pilot.click(table, offset=(8, 8))
+        await board.pilot.click(table, offset=(8, len(CATALOGUE) + 2))
         await board.pilot.pause()
         assert len(board.asked("run_scenarios")) == 2
         keys = board.app.dashboard.keys
@@ -768,7 +769,7 @@ async def test_remapped_keys_are_the_ones_that_are_named(tmp_path):
         assert re.search(r"│  j +write-10u", lines)
         assert re.search(r"│  z +all five", lines)
         await board.press("m")
-        assert "m goes on" in board.text()
+        assert "m resumes" in board.text()
         await board.press("m", "j")
         assert board.asked("run_scenarios") == [("run_scenarios", ("write-10u",))]
         await board.emit(PhaseChanged(Phase.SEEDING, board.clock.now))

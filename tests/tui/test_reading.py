@@ -147,7 +147,7 @@ async def test_an_idle_screen_shows_what_can_be_run_and_how_fast_the_nodes_answe
         assert "2  write-10u         10 users, writes, 15 s" in text
         assert "e  election drill" in text
         assert "health check latency" in text
-        assert "★ :6100  ⠤ :6200  ⠤ :6300" in text
+        assert "★ :6100  ▄ :6200  ▄ :6300" in text
         await board.play(story for story in screen_story.election_run(T) if story[0] > T + 29)
         await board.drawn()
         assert "health check latency" not in board.text()
@@ -172,7 +172,7 @@ async def test_legends_take_the_colours_of_a_new_theme_at_once(tmp_path):
                 if (style := span.style if isinstance(span.style, Style) else Style.parse(span.style)).foreground
             }
 
-        assert colours() == {role_colors(False)["ok"], role_colors(False)["refused"]}
+        assert colours() == {role_colors(False)[role] for role in ("ok", "band", "refused")}
         board.app.theme = "nord"
         await board.pilot.pause()
         assert colours() == {role_colors(True)["ok"], role_colors(True)["refused"]}

@@ -114,7 +114,7 @@ class HealthTracker:
 
     def _listed(self, node: NodeView, view: ClusterView, commits: CommitCounter) -> MemberHealth:
         reports, member, role = self._reports[node.node], view.membership.member(node.node), _role(node)
-        error = line(node.detail or STATE_WORDS[node.state], 200) if role in (Role.DOWN, Role.NOT_READY) else ""
+        error = _error(node) if role in (Role.DOWN, Role.NOT_READY) else ""
         voter, member_id = (member.voter, member.id) if member is not None else (False, "")
         known = MemberHealth(reports.name, node.node, role, voter, member_id, error=error)
         if role in (Role.DOWN, Role.REMOVED):
@@ -157,6 +157,12 @@ def _name(member: Member, view: ClusterView) -> str:
     """etcd does not require names to be unique."""
     shared = sum(other.name == member.name for other in view.membership.members) > 1
     return f"{member.name}-{member.id[:6]}" if shared else member.name
+
+
+def _error(node: NodeView) -> str:
+    if node.state is NodeState.NOT_READY:
+        return "it has no vote" if node.names_leader else "it knows no leader"
+    return line(node.detail or STATE_WORDS[node.state], 200)
 
 
 def _role(node: NodeView) -> Role:

@@ -65,7 +65,7 @@ def hints(
             if action.id == "history" and now.state.last is not None:
                 rank = 1  # what comes next after a run
             elif action.id == "graphs" and now.table_is_a_page:
-                rank = 2
+                rank = 2 if now.state.last is not None else action.rank
             offered.append(KeyHint(key, label(action, now), rank, action.id, action.help))
         elif ids not in done:
             done.add(ids)

@@ -24,6 +24,9 @@ from confman_tui.tui.numbers import milliseconds, short_seconds
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.graph_base import PictureWidget, TitlePart
 
+_VISIBLE = 0.01
+"""Share of the axis from which a state is named in the legend."""
+
 
 class ClusterTimeline(PictureWidget, can_focus=True):
     """A lane per node, a lane of acknowledged writes and a line of terms, on the dashboard's time axis.
@@ -236,7 +239,8 @@ class ClusterTimeline(PictureWidget, can_focus=True):
 def _legend(axis: TimeAxis, history: History) -> list[TitlePart]:
     """What the glyphs in view mean."""
     account = history.account
-    seen = {state for node in history.nodes for *_, (state, _) in account.roles.states(node, axis.start, axis.end)}
+    periods = [period for node in history.nodes for period in account.roles.states(node, axis.start, axis.end)]
+    seen = {state for start, end, (state, _) in periods if end - start >= axis.span * _VISIBLE}
     usual = (NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED)
     states = [state for state in dict.fromkeys((*usual, *NodeState)) if state in seen - {NodeState.UNKNOWN}]
     words = [f"{LANE_GLYPHS[state]} {STATE_WORDS[state]}" for state in states]

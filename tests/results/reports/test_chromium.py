@@ -3,6 +3,7 @@
 import base64
 import os
 import re
+from itertools import combinations
 from pathlib import Path
 
 import pytest
@@ -143,3 +144,17 @@ def test_the_graphs_zoom_together(browser, reports):
         assert word in tooltip
     browser.evaluate("document.querySelector('[data-zoom=all]').click()")
     assert views(browser) == whole
+
+
+def test_fault_labels_stay_apart_in_the_browser(browser, reports, tmp_path):
+    page = reports["one"].read_text()
+    flag = re.search(r'<text class="flag".*?</text>', page)
+    assert flag is not None
+    (tmp_path / "crowded.html").write_text(page.replace(flag[0], flag[0] * 8))
+    browser.open(tmp_path / "crowded.html")
+    shown = ".flag[visibility=visible]"
+    count = browser.evaluate(f"document.querySelectorAll({shown!r}).length")
+    places = [box(browser, shown, index) for index in range(count)]
+    assert places
+    for one, other in combinations(sorted(places, key=lambda place: place["x"]), 2):
+        assert one["y"] != other["y"] or one["x"] + one["width"] <= other["x"]
