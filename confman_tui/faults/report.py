@@ -18,7 +18,7 @@ Remedy = Callable[[FaultCycle], str]
 """Says how to bring back the node of a fault; see `FaultInjector.remedy`."""
 
 
-def check_faults(
+def faults_finding(
     cycles: Sequence[FaultCycle],
     skipped: Sequence[str],
     elections: Sequence[Election],

@@ -51,7 +51,8 @@ def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
             if len(ended.repeats) > 1:
                 yield f"medians of {len(ended.repeats)} runs"
             if failures := sum(run.failures for run in runs_of(ended)):
-                yield f"{failures:,} of {sum(run.requests for run in runs_of(ended)):,} requests failed"
+                requests = sum(run.requests for run in runs_of(ended))
+                yield f"{failures:,} of {requests:,} requests failed" + " in all runs" * (len(ended.repeats) > 1)
             yield from _unrest(ended)
             yield from _stall([ended])
             yield from _kept(ended.verification)

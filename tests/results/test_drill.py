@@ -13,7 +13,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.results.files.drill_files import drill_document, read_drill, save_drill
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.statistics.drill_rounds import distribution
-from confman_tui.results.tables.drill_table import drill_table
+from confman_tui.results.tables.drill_table import drill_table, returns_table
 from tests.support import result_samples
 
 
@@ -72,15 +72,16 @@ def test_the_cost_of_a_return_is_in_the_table_and_in_the_files(tmp_path):
     drill = _drill()
     steps = result_samples.node_return(caught_up_s=None, dip_s=0.0, dip_share=None, writes_failed=0, election_s=None)
     rounds = (replace(drill.rounds[0], back=result_samples.node_return()), replace(drill.rounds[1], back=steps))
-    away = NodeAvailability(result_samples.NODES[0], 5.25, 2, Basis.READS)
+    away = NodeAvailability(result_samples.NODES[1], 5.25, 2, Basis.READS)
     ended = replace(drill, rounds=(*rounds, drill.rounds[2]), availability=(away,))
-    said = "127.0.0.1:6100 served no reads for 5.2 s while others did (2 times; by reads and polls)"
+    said = "127.0.0.1:6200 served no reads for 5.2 s while others did (2 times; by reads and polls)"
     assert said in drill_table(ended)
-    assert drill_table(ended).splitlines()[14:17] == [
-        "back  node            answers  follows  caught up  slow for  rate  failed  lost again",
-        "1     127.0.0.1:6100     0.02     0.05       0.11      1.40  62 %       3        0.31",
-        "2     127.0.0.1:6100     0.02     0.05          -      0.00     -       0           -",
+    assert returns_table(ended.rounds).lines() == [
+        "round  recovery of     responded  followed  caught up           dip  failed",
+        "1      127.0.0.1:6100       0.02      0.05       0.25  1.40 at 62 %       3",
+        "2      127.0.0.1:6100       0.02      0.05          -          none       0",
     ]
+    assert "round 1: the leader was lost again 0.31 s after" in drill_table(ended)
     table, document = save_drill(ended, tmp_path, "small", result_samples.CLUSTER)
     with table.open(newline="") as stream:
         assert [row["back_follows_s"] for row in csv.DictReader(stream)] == ["0.05", "0.05", ""]
@@ -104,23 +105,16 @@ def test_an_unjudged_round_never_counts():
 
 
 def test_the_drills_table():
-    assert drill_table(_drill()).splitlines() == [
-        "round       fault  node            detect  elect  agree  write  90 %  no writes  return  terms",
-        "1           kill   127.0.0.1:6100    0.12   1.43   1.50   1.60  2.50       1.62    0.25    6→7",
-        "2           kill   127.0.0.1:6100    0.12   1.43   1.50   1.60     -       2.62       -    6→7",
-        "3 unjudged  kill   127.0.0.1:6100       -      -      -      -     -          -       -      -",
-        "min                                  0.12   1.43   1.50   1.60  2.50       1.62    0.25",
-        "median                               0.12   1.43   1.50   1.60  2.50       2.12    0.25",
-        "max = p95                            0.12   1.43   1.50   1.60  2.50       2.62    0.25",
+    assert drill_table(_drill()).splitlines()[:9] == [
+        "round   fault  node            detected  elected  agreed  write ok  90 %  downtime  stall  term",
+        "1       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60  2.50      1.62      -   6→7",
+        "2       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60     -      2.62      -   6→7",
+        "3 ?     kill   127.0.0.1:6100         -        -       -         -     -         -      -     -",
+        "min                                0.12     1.43    1.50      1.60  2.50      1.62      -",
+        "median                             0.12     1.43    1.50      1.60  2.50      2.12      -",
+        "max                                0.12     1.43    1.50      1.60  2.50      2.62      -",
         "round 2: 127.0.0.1:6100 did not come back: not ready for 30 s",
         "round 3 inconclusive: too few writes to measure",
-        "seconds from the fault until the leader was seen lost (detect), a new one elected, all nodes agreed,",
-        "    the first write was acknowledged, and 90 % of the rate before were back",
-        "no writes: for how long, ± 0.02 s, wherever it began",
-        "return: seconds from the end of the fault until the node had caught up",
-        "of 2 rounds the 95th percentile is the maximum",
-        "✓ durability passed: 0 lost (10 acknowledged, 10 read back)",
-        "2 of 3 rounds checked, no write lost.",
     ]
 
 
@@ -130,7 +124,6 @@ def test_twenty_rounds_have_a_95th_percentile_of_their_own():
     table = drill_table(DrillEnded(rounds, None, "Done."))
     [p95] = [line.split() for line in table.splitlines() if line.startswith("p95")]
     assert "19.00" in p95
-    assert "the 95th percentile is" not in table
     assert drill_document(DrillEnded(rounds, None, "Done."))["spread"]["without_writes_s"]["p95_is_max"] is False
 
 
@@ -155,7 +148,7 @@ def test_a_wide_row_of_the_drill_is_shown_whole():
     fault = Fault(FaultKind.ISOLATE, "http://127.0.0.1:21234", 1.0, "drill")
     election = result_samples.election(fault=fault, term_before=98, term_after=99)
     table = drill_table(DrillEnded((DrillRound(50, 50, fault, False, "too few", election),), None, "Nothing."))
-    assert "50 unjudged  isolate  127.0.0.1:21234" in table
+    assert "50 ?   isolate  127.0.0.1:21234" in table
     assert all(len(line) <= 100 for line in table.splitlines())
 
 

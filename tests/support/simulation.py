@@ -17,7 +17,7 @@ from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import Limits
 from confman_tui.faults.log import FaultLog
 from confman_tui.faults.node_return import NodeReturn
-from confman_tui.faults.report import check_faults
+from confman_tui.faults.report import faults_finding
 from confman_tui.faults.return_meter import ReturnMeter
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_outcome import WriteOutcome
@@ -172,7 +172,7 @@ class SimulatedHost:
 
     async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
         self.finished += 1
-        return self.verification, check_faults(self.log.cycles, skipped, self.elections, self.tracker.injector.remedy)
+        return self.verification, faults_finding(self.log.cycles, skipped, self.elections, self.tracker.injector.remedy)
 
     def _elect(self) -> None:
         if len(self.down) > 1:

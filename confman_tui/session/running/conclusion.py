@@ -47,6 +47,7 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         log.extend(await read_counters(cluster.client, requests, run.plan.key_space))
     # checks may compute for seconds, which must not block the session
     findings = await asyncio.to_thread(run_checks, history)
+    findings += filter(None, [run.faults.finding(run.account.elections)])
     reads = None
     if has_registers:
         reads, finding = await asyncio.to_thread(check_reads, history, strict=session.settings.check_reads == "strict")

@@ -83,7 +83,7 @@ class DrillHost(Protocol):
         """A round is over."""
 
     async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
-        """Stop the load, and check its writes and the faults; ``skipped``: see `check_faults`."""
+        """Stop the load, and check its writes and the faults; ``skipped``: see `faults_finding`."""
 
 
 async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:

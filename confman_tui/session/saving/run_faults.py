@@ -9,7 +9,7 @@ from math import inf
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.faults.report import check_faults, failed_to_return
+from confman_tui.faults.report import failed_to_return, faults_finding
 from confman_tui.history.finding import Finding
 from confman_tui.results.model import CommandRun, RunFault
 from confman_tui.settings.fault_kinds import FaultKind
@@ -51,7 +51,7 @@ class RunFaults:
         cycles = self._injector.log.cycles[self._first_cycle :]
         for cycle in cycles:
             cycle.in_verdict = failed_to_return(cycle)
-        return check_faults(cycles, self.skipped, elections, self._injector.remedy, self.ended)
+        return faults_finding(cycles, self.skipped, elections, self._injector.remedy, self.ended)
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
         """All requests in order; ``began``: when the run's first users started, if that was not noted."""

@@ -205,7 +205,7 @@ def _vitals(frame: Frame, node: str, look: Look) -> list[Part]:
 
 
 def _latency(view: NodeView) -> str:
-    return f"ping {view.latency_s * 1000:.1f} ms" if view.latency_s is not None else "ping —"
+    return "ping —" if view.latency_s is None or view.state in FAILED_STATES else f"ping {view.latency_s * 1000:.1f} ms"
 
 
 def _cpu(frame: Frame, node: str) -> str:
