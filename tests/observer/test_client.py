@@ -188,7 +188,7 @@ async def test_a_write_of_an_earlier_run_that_is_reported_late_is_not_booked_in_
 async def test_a_write_of_the_load_keeps_the_probe_quiet(demo):
     async with watching(demo.urls, probe_s=0.3) as watched:
         watched.observer.start_probe()
-        await until(lambda: watched.book.stream.last_ack is not None)
+        await until(lambda: watched.book.drain(now()) and watched.book.stream.last_ack is not None)
         started: list[float] = []
         pass_on = watched.book.stream.started
 

@@ -52,7 +52,7 @@ def test_writes_that_were_not_judged_do_not_pass_when_they_are_shown_again(tmp_p
     text = results_only(tmp_path)
     assert "inconclusive: acknowledged writes could not be checked" in text
     assert "(12,339 acknowledged, 80 read back)" in " ".join(text.split())
-    assert "stopped after 80 of 12,339 writes" in text
+    assert "stopped after 80 of 12,339 writes" in " ".join(text.split())
     scenarios = json.loads(results_only(tmp_path, as_json=True))["scenarios"]
     verdicts = {scenario["name"]: scenario["verification"] for scenario in scenarios}
     assert (verdicts["write-10u"]["judged"], verdicts["write-10u"]["passed"]) == (False, False)

@@ -33,7 +33,7 @@ from tests.support import result_samples, screen_story
 
 NODES = screen_story.NODES
 LOST = Fact(FactKind.LEADER_LOST, 100.0, NODES[0], 6, "connection refused")
-VERIFIED = Verification(acknowledged=640, refused=49, unknown=1, checked=690)
+VERIFIED = Verification(acknowledged=640, refused=50, checked=690)
 
 
 def port(node):

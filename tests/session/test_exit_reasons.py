@@ -94,7 +94,7 @@ def test_all_reasons_are_printed_once_the_deciding_one_first():
     assert reasons.lines() == [
         "exit code 12: small-x_summary.json can't be written: the disk is full",
         "also (by itself exit code 11): write-10u: acknowledged writes could not be checked: stopped after 80 of "
-        "12,339 writes",
+        "12,339 writes (12,339 acknowledged, 80 read back)",
         "also (by itself exit code 4): drill: the limit was broken",
         "also (by itself exit code 1): write-10u: no request succeeded",
     ]
