@@ -23,7 +23,7 @@ from confman_tui.faults.control import FaultRefusedError, WithoutLinks
 from confman_tui.faults.guard import Guard, StillStands, Task, Undo
 from confman_tui.faults.local_process import Listener, accepts, find_listener, hidden_secrets
 from confman_tui.faults.shutdown import shutdown_of
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
 from confman_tui.settings.fault_means import UNDOING, FaultMeans, Target
 
 PREPARED_S = 3.0
@@ -163,7 +163,8 @@ class UsersNodes(WithoutLinks):
 
     def restart(self, node: str) -> FaultCommand:
         """Start it again; it outlives this program."""
-        if node in self._ended and accepts(node):
+        by_signal = node in self._ended or self._means.commands.keys().isdisjoint(ENDS_PROCESS)
+        if by_signal and accepts(node):
             raise FaultRefusedError(f"nothing was started: a process listens on port {port_of(node)} already")
         return self._run(FaultKind.RESTART, node)
 

@@ -31,6 +31,7 @@ from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.tables.return_words import unserved_words
 from confman_tui.results.thresholds.words import threshold_line
+from confman_tui.results.verdict import verdict_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -53,7 +54,7 @@ def drill_table(ended: DrillEnded) -> str:
     tables = [table.text() for table in (rounds_table(ended.rounds), returns_table(ended.rounds)) if table]
     lines = finding_lines([ended])
     summaries = {finding.summary for finding in findings_of(ended)}
-    for reason in ended.reasons:
+    for reason in verdict_of(ended).reasons:
         if (text := reason.text.removeprefix(f"{DRILL_NAME}: ")) not in summaries and reason.code != EXIT_THRESHOLD:
             lines.append(f"{'✗' if reason.code else '▲'} {one_line(text, 600)}")
     # It goes without saying for a node that we shut down.
