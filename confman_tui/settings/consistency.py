@@ -60,6 +60,7 @@ def make_consistent(draft: Draft) -> None:
     _settle_workload(draft)
     _settle_capacity(draft)
     _settle_scenarios(draft)
+    _settle_drill_load(draft)
     _settle_read_only(draft)
     _settle_cluster(draft)
     _settle_schemes(draft)
@@ -149,6 +150,17 @@ def _settle_scenarios(draft: Draft) -> None:
         suite = scenarios.GROUPS[groups[-1]]
         names = [*suite, *(name for name in names if name not in (*suite, *scenarios.GROUPS))]
     draft.values["scenario_names"] = tuple(names)
+
+
+def _settle_drill_load(draft: Draft) -> None:
+    """Only the flag chooses a drill's scenario: a variable or the settings file names those of benchmarks."""
+    if draft.command != DRILL or not draft.typed("scenario"):
+        return
+    (name, *others), custom = draft.values["scenario_names"], draft.values["workload_scenario"]
+    if others:
+        raise UsageError("--scenario: a drill takes one scenario or one --workload")
+    if custom is None or custom.name != name:
+        draft.values["workload_scenario"] = scenarios.by_name(name)
 
 
 def _settle_cluster(draft: Draft) -> None:

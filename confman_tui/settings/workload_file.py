@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Mapping
-from pathlib import Path
 from typing import Any, TypeVar
 
 from confman_tui.core.errors import UsageError
@@ -37,7 +36,10 @@ def load_workload(source: str) -> Scenario:
     presets = {preset.name: preset for preset in scenarios.PRESETS}
     if source.lower() in presets:
         return presets[source.lower()]
-    path = Path(source)
+    try:
+        path = values.file(source)
+    except ValueError as error:
+        raise UsageError(f"--workload: {error}") from None
     document = read_toml(path, "workload file", 'users = 10 or duration = "30s"')
     if document is None:
         raise UsageError(f"--workload: {values.shown(source)} is neither a file nor a preset ({', '.join(presets)})")

@@ -53,9 +53,9 @@ def test_sessions_of_a_deregistered_node_are_no_violation(consul, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("fault", ["kill", "pause"])
+@pytest.mark.parametrize("fault", ["kill leader @2s", "pause leader @2s for 24s"])
 def test_a_leader_fault_raises_no_alarm(tmp_path, fault):
-    flags = [*workload(tmp_path), "--duration", "30", "--faults", f"{fault} leader @2s for 24s", "--allow-faults"]
+    flags = [*workload(tmp_path), "--duration", "30", "--faults", fault, "--allow-faults"]
     with consul_cluster() as consul, running(["--headless", *consul.flags, *flags], tmp_path) as program:
         found = findings(program)
         print(found["watches"]["summary"], found["leases"]["summary"])

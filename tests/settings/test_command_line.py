@@ -80,7 +80,7 @@ def test_a_flag_with_a_usual_value_may_stand_alone():
             ["demo", "--rounds", "3"],
             "--rounds can't be used with confman-tui demo; it belongs to confman-tui and confman-tui drill",
         ),
-        (["drill", "--scenario", "all"], "--scenario can't be used with confman-tui drill; it belongs to confman-tui"),
+        (["clean", "--scenario", "all"], "--scenario can't be used with confman-tui clean; it belongs to confman-tui"),
         (["demo", "--users", "3"], "--users can't be used with confman-tui demo"),
         (
             ["clean", "--demo"],

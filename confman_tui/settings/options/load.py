@@ -23,9 +23,9 @@ class RunOptions:
 
     scenario_names: tuple[str, ...] = _option(
         "--scenario NAME",
-        BENCH_ONLY | {CAPACITY, RUNS},
+        BENCH_OR_DRILL | {CAPACITY, RUNS},
         f"with --headless: what to run (repeatable): {', '.join(scenarios.names())}, all (default: the default "
-        "scenarios) or suite6 (those and write-stress-10u)",
+        "scenarios) or suite6 (those and write-stress-10u); with drill: its load",
         values.text,
         many=True,
         listed=True,

@@ -43,9 +43,8 @@ class LeaseHolders:
 
         async def grant_some() -> None:
             for holder in holders:
-                self._holders.append(tasks.create_task(self._hold(holder, await self._grant(holder))))
+                self._holders.append(tasks.create_task(self._hold(holder, await self._grant(holder, first=True))))
 
-        # Only a few at a time, so that renewals of the first leases don't queue behind all other grants.
         await asyncio.gather(*(grant_some() for _ in range(8)))
 
     async def finish(self) -> None:
@@ -86,11 +85,14 @@ class LeaseHolders:
         )
         return check.result not in (None, LeaseState.ALIVE)
 
-    async def _grant(self, holder: int) -> GrantedLease:
+    async def _grant(self, holder: int, *, first: bool = False) -> GrantedLease:
         caller, serial, turns = self._caller, await self._next_serial(), count(holder)
         while True:
             call = caller.system.grant(self._run, serial, self._ttl_s)
-            grant = await caller.attempt(next(turns), call, _WRITE_TIMEOUT_S)
+            if first:  # queueing behind the renewals of all earlier leases would make the start quadratic
+                grant, first = await caller.attempt_now(caller.member(next(turns)), call, _WRITE_TIMEOUT_S), False
+            else:
+                grant = await caller.attempt(next(turns), call, _WRITE_TIMEOUT_S)
             if (lease := grant.result) is not None:
                 caller.record(grant.operation(Kind.LEASE_GRANT, holder, key=lease.id, revision=lease.ttl_s))
                 return lease

@@ -7,6 +7,7 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.session.monitors.streams import planned_streams
+from confman_tui.settings import resolve
 from confman_tui.settings.scenarios import by_name
 from confman_tui.systems.interface import Access
 
@@ -37,3 +38,10 @@ def test_each_user_has_one_with_the_systems_ttl():
 def test_what_is_impossible_is_refused_by_name(system, name, changes, message):
     with pytest.raises(UsageError, match=message):
         planned(system, name, **changes)
+
+
+def test_a_drill_takes_one_scenario_from_its_flag_only():
+    assert resolve("drill", {"scenario": ["lease-10u"]}, {}).settings.drill_scenario.workload.leases == 10
+    assert resolve("drill", {}, {"CONFMAN_BENCH_SCENARIO": "lease-10u"}).settings.drill_scenario.name == "write-10u"
+    with pytest.raises(UsageError, match="one scenario"):
+        resolve("drill", {"scenario": ["all"]}, {})
