@@ -127,6 +127,8 @@ def check_leases(history: RunHistory) -> Finding | None:
     unsettled = max(0, audit.expected - len(audit.settled))
     parts = [f"{count:,} {_TEXT[ending]}" for ending, count in lost.items() if count]
     parts += [f"{unsettled:,} could not be checked after the run"] if unsettled else []
+    if unsent := sum(not lease.failed for lease in audit.lost[Ending.EXPIRED]):
+        parts.append(f"for {unsent:,} of them this program sent no renewal in time")
     if lost[Ending.REVOKED]:
         status, brief = Status.FAILED, f"{noun} revoked early"
     elif unsettled or lost[Ending.UNEXPLAINED]:

@@ -56,20 +56,21 @@ class Watchers:
         self._writer_count = 4 if caller.system.limits_connections else WRITERS
         self._sent = array("d", [0.0])
         """When each number was sent."""
-        self._first = 0
-        """The revision of the write that shows that a watch is open."""
+        self._first_timed = 0
+        """Lower numbers were written before the watches were open."""
         self._watchers: list[_Watcher] = []
         self._writers: list[asyncio.Task[None]] = []
         self._finishing = asyncio.Event()
 
     async def start(self, tasks: asyncio.TaskGroup) -> None:
         """Return when every watch is open."""
-        self._first = await self._put_until_acknowledged(0)
+        first = await self._put_until_acknowledged(0)
+        self._first_timed = len(self._sent)
         for number in range(self._count):
-            self._watchers.append(_Watcher(number, self._caller.member(number), self._first - 1))
+            self._watchers.append(_Watcher(number, self._caller.member(number), first - 1))
             tasks.create_task(self._watch(self._watchers[-1]))
             await asyncio.sleep(1 / _OPENS_PER_S)
-        while await self._behind(self._first):
+        while await self._behind(first):
             pass
         self._writers = [tasks.create_task(self._write(number)) for number in range(self._writer_count)]
 
@@ -148,7 +149,7 @@ class Watchers:
             async for changes in messages:
                 now = caller.clock()
                 for revision, number in changes.events:
-                    timed = revision > self._first and 0 < number < len(self._sent)
+                    timed = self._first_timed <= number < len(self._sent)
                     times = (self._sent[number] if timed else now, now)
                     event = (number, *times, watcher.node, WriteOutcome.ACKNOWLEDGED, None, watcher.number, revision)
                     caller.record(Operation(Kind.WATCH_EVENT, "", "", *event))

@@ -41,7 +41,10 @@ def test_what_is_impossible_is_refused_by_name(system, name, changes, message):
 
 
 def test_a_drill_takes_one_scenario_from_its_flag_only():
-    assert resolve("drill", {"scenario": ["lease-10u"]}, {}).settings.drill_scenario.workload.leases == 10
-    assert resolve("drill", {}, {"CONFMAN_BENCH_SCENARIO": "lease-10u"}).settings.drill_scenario.name == "write-10u"
+    assert resolve("drill", {"demo": True, "scenario": ["lease-10u"]}, {}).settings.drill_scenario.workload.leases == 10
+    assert (
+        resolve("drill", {"demo": True}, {"CONFMAN_BENCH_SCENARIO": "lease-10u"}).settings.drill_scenario.name
+        == "write-10u"
+    )
     with pytest.raises(UsageError, match="one scenario"):
         resolve("drill", {"scenario": ["all"]}, {})
