@@ -14,6 +14,7 @@ from confman_tui.load.run_model import Uncorrected
 from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
+from confman_tui.results.findings import findings_of
 from confman_tui.results.model import (
     Change,
     Comparison,
@@ -39,7 +40,7 @@ _KEYS = {
         "request_timeout_s fsync warmup_s repeats repeated comparison generator_bound generator watch version cluster "
         "thresholds histograms settings versions machine run_id payload_kind reads_verdict faults fault_schedule "
         "election_causes returns availability node_metrics state exit_code reasons strict "
-        "strict_reads remarks troubles outages"
+        "strict_reads remarks troubles outages findings routing membership_changes stalled_users client_stall_s"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
     "too_large out_of_files this_machine error_status other",
@@ -169,7 +170,7 @@ def test_every_key_stays_and_every_value_comes_back(tmp_path):
             holder = holder[key][0] if isinstance(holder[key], list) else holder[key]
         assert set(holder) == set(names.split()), path
     back, whole = read_summary(file)
-    assert back == replace(saved, outcome=replace(saved.outcome, files=()))
+    assert back == replace(saved, outcome=replace(saved.outcome, files=()), findings=findings_of(saved))
     assert whole == document
     del document["returns"], document["node_metrics"], document["watch"]["scrapes"]
     early = result_from(document)

@@ -14,6 +14,7 @@ from confman_tui.load.run_model import Cause
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import json_document, read_summary, save_result
+from confman_tui.results.findings import findings_of
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 
@@ -63,7 +64,9 @@ def test_saved_results_are_read_back(tmp_path):
         "bench-small-000,key-a/b,lost,0,0,nothing",
     ]
     path = tmp_path / "small-write-10u_summary.json"
-    assert read_summary(path)[0] == replace(saved, outcome=replace(saved.outcome, files=()))
+    assert read_summary(path)[0] == replace(
+        saved, outcome=replace(saved.outcome, files=()), findings=findings_of(saved)
+    )
     document = json.loads(path.read_text())
     assert document["settings"]["users"] == 10
     assert document["verification"]["without"] == [{"node": result_samples.NODES[2], "why": "not ready for 30 s"}]
