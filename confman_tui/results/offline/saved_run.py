@@ -35,10 +35,10 @@ def _check_one(run: StoredRun) -> list[Finding]:
         findings = [Finding(CHECK, Status.INCONCLUSIVE, str(error))]
     else:
         findings = _check_history(saved, result)
-    # a violation stays one, even if the history that showed it is gone
+    # what failed or was inconclusive stays so if it can't be checked again
     checked = {one.check for one in findings}
     for one in findings_of(result) if result is not None else ():
-        if one.status is Status.FAILED and one.check not in checked:
+        if one.exit_code and one.check not in checked:
             findings.append(replace(one, summary=f"as recorded, not checked again: {one.summary}"))
     return findings
 

@@ -83,3 +83,12 @@ def test_older_runs_say_that_they_have_no_history(tmp_path, command):
         for words, code in ((["check"], 11), (["export", "--format", "history"], 2)):
             ended, said = command(*words, run.name)
             assert (ended, "has no history" in said) == (code, True)
+
+
+async def test_a_recorded_finding_that_the_history_does_not_cover_still_counts(tmp_path, command):
+    (summary,) = (await saved_run(tmp_path)).path.glob("*_summary.json")
+    document = json.loads(summary.read_text())
+    document["findings"].append({"check": "faults", "status": "inconclusive", "summary": "no visible effect"})
+    summary.write_text(json.dumps(document))
+    code, said = command("check", "latest")
+    assert (code, "as recorded, not checked again: no visible effect" in said) == (11, True)
