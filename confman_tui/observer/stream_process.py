@@ -42,9 +42,11 @@ class _Streams:
         self._caller = Caller(client(concurrency=CONNECTIONS + WRITERS + 1), options.members, self._record, self._clock)
         self._parts: list[Watchers | LeaseHolders] = []
         if options.watchers:
-            patient = client(concurrency=options.watchers, timeout_s=60.0)
+            # etcd reports an expired token inside the stream, so its watches use the token that the writes renew
+            shared = self._caller.system.every_event
+            watching = self._caller.client if shared else client(concurrency=options.watchers, timeout_s=60.0)
             key = f"{options.namespace}/{options.watched_key}"
-            self._parts.append(Watchers(self._caller, patient, key, options.watchers, options.access.consistency))
+            self._parts.append(Watchers(self._caller, watching, key, options.watchers, options.access.consistency))
         if options.leases:
             self._parts.append(LeaseHolders(self._caller, options.namespace, options.leases, options.ttl_s))
         self._operations: list[Operation] = []

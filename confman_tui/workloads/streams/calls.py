@@ -47,7 +47,10 @@ async def perform(client: ConfmanClient, node: str, call: Call[_T], limit: int =
             try:
                 request = call.send(Response(answer.status, answer.body))
             except MALFORMED:
-                raise error_of(answer, node, client.system) from None
+                error = error_of(answer, node, client.system)
+                if isinstance(error, KeyReadOnlyError) and request.path.startswith("/v1/session/"):
+                    error = KeyReadOnlyError(f"{answer.status} from {node}: the token needs session:write")
+                raise error from None
     except StopIteration as done:
         result: _T = done.value
         return result

@@ -50,7 +50,7 @@ class Watchers:
     """A watcher behaves like a real client: it stays with a silent member, and resumes elsewhere after an error."""
 
     def __init__(self, caller: Caller, client: ConfmanClient, key: str, watchers: int, consistency: str) -> None:
-        """``client`` holds the watches, so it needs a connection for each and a timeout of a minute."""
+        """``client`` holds the watches. For blocking queries it needs a connection each and a timeout of a minute."""
         self._caller, self._client, self._key = caller, client, key
         self._count, self._consistency = watchers, consistency
         self._writer_count = 4 if caller.system.limits_connections else WRITERS
