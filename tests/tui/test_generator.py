@@ -97,7 +97,7 @@ async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
         await board.emit(second(now, engine_cpu=0.97))
         assert "generator ● busy  cpu 97 %" in board.lines()[0]
         await board.emit(second(now, hub_lag_s=0.2))
-        assert "generator ● busy  lag 200 ms" in board.lines()[0]
+        assert "generator ● busy  loop lag 200 ms" in board.lines()[0]
         await board.emit(second(now, engine_cpu=0.2, worker_cpu={"w1": 0.99, "w2": 0.1}))
         assert "generator ● busy  cpu 99 %" in board.lines()[0]
         await board.emit(GeneratorWatched(watched(now, engine_wait=0.5)), second(now, engine_cpu=0.45))

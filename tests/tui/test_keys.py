@@ -259,7 +259,7 @@ async def test_e_starts_the_drill_and_v_shows_it(tmp_path):
         assert isinstance(board.app.screen, RoundsDialog), "the verdict opens by itself"
         await board.drawn()
         text = board.text()
-        assert "passed: 2 of 3 rounds checked, 1.62 s write downtime" in text, text
+        assert "passed: 2 of 3 rounds checked, write downtime median" in text
         assert "inconclusive: too few writes" in text
         await board.press("escape", "v")
         assert isinstance(board.app.screen, RoundsDialog)
@@ -411,7 +411,7 @@ async def test_enter_opens_the_details_of_a_row(tmp_path):
         await board.drawn()
         text = board.text()
         assert "p99.99" in text
-        assert "0 of 3,088 acknowledged writes lost" in text, text
+        assert "0 lost (3,088 acknowledged" in text
         assert "latency histogram" in text
         await board.press("escape", "down", "enter")
         text = board.text()

@@ -175,7 +175,7 @@ async def test_legends_take_the_colours_of_a_new_theme_at_once(tmp_path):
         assert colours() == {role_colors(False)[role] for role in ("ok", "band", "refused")}
         board.app.theme = "nord"
         await board.pilot.pause()
-        assert colours() == {role_colors(True)["ok"], role_colors(True)["refused"]}
+        assert colours() == {role_colors(True)[role] for role in ("ok", "band", "refused")}
 
 
 async def _save_picture(tmp_path):

@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.results.graphs.model import Axis
+from confman_tui.results.reports.drawing import lanes
 from confman_tui.results.reports.writing import write_report
 from confman_tui.results.store.run_store import RunStore
 from tests.support.chromium import chromium, program
@@ -148,13 +150,14 @@ def test_the_graphs_zoom_together(browser, reports):
 
 def test_fault_labels_stay_apart_in_the_browser(browser, reports, tmp_path):
     page = reports["one"].read_text()
-    flag = re.search(r'<text class="flag".*?</text>', page)
-    assert flag is not None
-    (tmp_path / "crowded.html").write_text(page.replace(flag[0], flag[0] * 8))
+    faults = [(tenth / 10, "restart 127.0.0.1:6100 (drill)", "fault") for tenth in range(0, 100, 2)]
+    group = '<g class="labels">'
+    labels = str(lanes("", "", [], Axis(0, 10), {}, faults).svg).partition(group)[2].removesuffix("</g></svg>")
+    (tmp_path / "crowded.html").write_text(page.replace(group, group + labels, 1))
     browser.open(tmp_path / "crowded.html")
     shown = ".flag[visibility=visible]"
     count = browser.evaluate(f"document.querySelectorAll({shown!r}).length")
     places = [box(browser, shown, index) for index in range(count)]
-    assert places
+    assert 6 <= len(places) < len(faults)
     for one, other in combinations(sorted(places, key=lambda place: place["x"]), 2):
         assert one["y"] != other["y"] or one["x"] + one["width"] <= other["x"]
