@@ -180,8 +180,7 @@ class ElectionMeter:
 
     def _last_sign_of_unlisted(self, last_named: float) -> float:
         """Followers name a dead leader for up to an election timeout, so only a write proves that it still worked."""
-        gap = self._writes.history.longest_gap(last_named, last_named)
-        written = gap[0].start if gap is not None else self._writes.last_ack or 0.0
+        written = self._writes.last_ack_before(last_named) or 0.0
         return min(last_named, max(written, last_named - self._election_timeout_s, self._leading_since))
 
     def _explain(self, opened: OpenElection) -> None:

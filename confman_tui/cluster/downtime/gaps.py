@@ -170,6 +170,14 @@ class WriteStream:
         """The last acknowledgement that was processed."""
         return self._ack
 
+    def last_ack_before(self, at: float) -> float | None:
+        """The last acknowledgement up to a recent moment, to within 20 ms; reports not yet processed count too."""
+        if self._ack is not None and self._ack > at:
+            gap = self.history.longest_gap(at, at)
+            return at if gap is None else gap[0].start
+        reported = (ack[0] for ack in (*self._pending_acks, *self._acks_in.copy()))
+        return max((acked for acked in reported if acked <= at), default=self._ack)
+
     def _settle(self, horizon: float) -> Iterator[Gap]:
         starts, acks = self._pending_starts, self._pending_acks
         start_count = bisect_right(starts, horizon)
