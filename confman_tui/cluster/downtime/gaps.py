@@ -10,13 +10,13 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import Counter, deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from math import floor
 from operator import sub
 
 from confman_tui.cluster.downtime.ack_history import AckHistory, Gap
 from confman_tui.cluster.downtime.outage_bounds import Bounds, OutageBounds
-from confman_tui.cluster.downtime.usual_gap import UsualGap
+from confman_tui.cluster.downtime.usual_gap import LEAST_WINDOW_S, UsualGap
 from confman_tui.cluster.elections import WriteWindow
 
 SLOTS_PER_SECOND = 20
@@ -287,6 +287,10 @@ class WriteStream:
         earlier = next((start for start in reversed(self._recent) if start < begun), None)
         bounds = self._bounds.bounds(beginning, at, begun, node, earlier)
         counts = bounds.proven and self.usual.is_exceeded_by(at - begin)
+        if not counts and at - begin > LEAST_WINDOW_S and (lost := self.evidence.leader_lost(begin, at)) is not None:
+            # However slow the cluster usually is, it accepts no write without a leader.
+            bounds = self._bounds.bounds(replace(beginning, latest=max(begin, lost)), at, begun, node, earlier)
+            counts = bounds.proven
         gap = Gap(begin, at, bounds, self._intended, counts)
         self.history.keep(gap)
         if not counts:

@@ -67,6 +67,17 @@ class ServiceEvidence:
             found += [at for at, leads in self._polled.get(node, ()) if not leads and since <= at <= until]
         return max(found, default=None)
 
+    def leader_lost(self, since: float, until: float) -> float | None:
+        """The first poll around or after ``since`` that showed the loss of a leader, if that lasted to ``until`` and
+        was more than one late response."""
+        found = []
+        for polls in self._polled.values():
+            led = max((at for at, leads in polls if leads and at <= until), default=until)
+            after = [at for at, _ in polls if led < at <= until]
+            if len(after) > 1 and after[0] >= since - _POLLS_APART_S and until - after[0] > _POLLS_APART_S:
+                found.append(after[0])
+        return min(found, default=None)
+
     def trouble_since(self, since: float) -> bool:
         """Whether a write has failed or the leader was lost since then."""
         failed = any(starts[-1] >= since for starts in self._failed.values())

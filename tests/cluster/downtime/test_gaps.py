@@ -609,3 +609,16 @@ def test_a_follower_that_forwards_writes_is_no_evidence_of_downtime():
     evidence.polled(2.0, 2.0, "a", leads=False)
     evidence.take_in()
     assert evidence.last_denial("b", 1.0, 2.0) == 1.9
+
+
+@pytest.mark.parametrize("failed_polls", [1, 1000])
+def test_a_lost_leader_is_downtime_even_if_writes_usually_take_as_long(failed_polls):
+    stream = WriteStream()
+    for write in closed_loop(1, 20, lambda at: at + 1.49):
+        stream.started(write.start)
+        stream.acknowledged(write.ack, write.start, None, "b")
+    for tenth in range(200):
+        at = EPOCH + tenth / 10
+        stream.evidence.polled(at, at, "a", leads=not 151 <= tenth < 151 + failed_polls)
+        stream.evidence.polled(at, at, "b", leads=tenth >= 164 and failed_polls > 1)
+    assert [round(window.seconds, 1) for window in stream.drain(EPOCH + 30).closed] == [1.4] * (failed_polls > 1)

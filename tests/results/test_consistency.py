@@ -1,0 +1,131 @@
+"""Headline, tables and JSON say the same about any result, also after it was saved and read again."""
+
+import json
+import re
+from collections import Counter
+from dataclasses import replace
+from statistics import median
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.cluster.elections import ElectionCause, FaultKind
+from confman_tui.core.errors import EXIT_CODES, ExitReason
+from confman_tui.history.write_verdict import Verification
+from confman_tui.results.files.drill_files import drill_document, read_drill, save_drill
+from confman_tui.results.files.scenario_json import result_from, scenario_document
+from confman_tui.results.headline import headline
+from confman_tui.results.model import DrillEnded, DrillRound
+from confman_tui.results.store.manifest import manifest_from
+from confman_tui.results.tables.drill_table import drill_table, rounds_table
+from confman_tui.results.tables.election_words import election_lines
+from confman_tui.results.tables.results_table import results_table
+from confman_tui.results.verdict import label_of, word_of
+from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
+from tests.support import result_samples as samples
+
+durations = st.integers(100, 30_000).map(lambda ms: ms / 1000)
+verifications = st.builds(Verification, acknowledged=st.just(881), checked=st.just(881), lost=st.integers(0, 2))
+reads = st.none() | st.sampled_from([True, False, None]).map(lambda order: ReadsVerdict(reads=500, linearizable=order))
+
+
+@st.composite
+def elections(draw):
+    cause = draw(st.sampled_from(ElectionCause))
+    election = samples.election(cause=cause, without_writes_s=draw(st.none() | durations))
+    return election if cause is ElectionCause.INJECTED else replace(election, fault=None)
+
+
+@st.composite
+def drills(draw):
+    rolling, total, rounds = draw(st.booleans()), draw(st.integers(1, 5)), []
+    for number in range(1, draw(st.integers(1, total)) + 1):
+        election, checked = samples.election(without_writes_s=draw(st.none() | durations)), draw(st.booleans())
+        round_ = DrillRound(number, total, election.fault, checked, "too few writes" * (not checked), election)
+        downtime = (draw(st.just(0.0) | durations), 0.02) if rolling and checked else None
+        rounds.append(replace(round_, rolling=rolling, downtime=downtime, return_s=0.5))
+    plan = DrillPlan(total, FaultKind.KILL, draw(st.none() | durations), members=samples.NODES * rolling)
+    verification = draw(verifications)
+    verdict, reasons = drill_verdict(rounds, verification, plan)
+    return plan, DrillEnded(tuple(rounds), verification, verdict, tuple(reasons), reads_verdict=draw(reads))
+
+
+def assert_same_verdict(line, text, document):
+    reasons = [f" ({label_of(reason['word'])})" for reason in document["reasons"]]
+    assert line.startswith(f"{label_of(document['state'])}{''.join(reasons[:1])}: ")
+    assert line.startswith("passed") == (document["exit_code"] == 0)
+    assert "no request succeeded" not in line
+    assert f"{document['verification']['lost']} of 881 acknowledged writes lost" in line
+    violated = (document["reads_verdict"] or {}).get("linearizable") is False
+    assert ("not linearizable" in line, "not linearizable" in text) == (violated, violated)
+
+
+@pytest.mark.heavy
+@settings(max_examples=80, deadline=None)
+@given(st.lists(elections(), max_size=4), verifications, reads, st.booleans())
+def test_a_scenario(held, verification, reads_verdict, strict):
+    result = samples.result(
+        elections=tuple(held), verification=verification, reads_verdict=reads_verdict, strict_reads=strict
+    )
+    line, text = headline(result), " ".join(results_table([result]).split())
+    document = json.loads(json.dumps(scenario_document(result)))
+    assert_same_verdict(line, text, document)
+    assert headline(result_from(document)) == line
+    named = Counter()
+    for total, causes in re.findall(r"(\d+) elections? \((.*?)\)", line):
+        for count, cause in re.findall(r"(\d*) ?([a-z][^,]*)", causes):
+            named[{"killed by the drill": "injected", "cause unknown": "unknown"}.get(cause, cause)] = int(
+                count or total
+            )
+    assert named == {cause.replace("_", " "): count for cause, count in document["election_causes"].items() if count}
+    assert all(f"{count} {cause}" in election_lines([result])[0] for cause, count in named.items())
+    longest = [f"{seconds:.2f}" for seconds in sorted(one["seconds"] for one in document["outages"])[-1:]]
+    assert re.findall(r"([\d.]+) s write downtime", line) == longest
+    assert re.findall(r"write downtime warning: ([\d.]+) s", text) == longest
+
+
+@pytest.mark.heavy
+@settings(max_examples=80, deadline=None)
+@given(drills())
+def test_a_drill(tmp_path_factory, drawn):
+    plan, ended = drawn
+    line, document, table = headline(ended), drill_document(ended), rounds_table(ended.rounds)
+    assert_same_verdict(line, " ".join(drill_table(ended).split()), document)
+    saved = read_drill(save_drill(ended, tmp_path_factory.mktemp("drill"), "small")[1])
+    assert (headline(saved), drill_table(saved)) == (line, drill_table(ended))
+    cells = {row[0]: row[table.heading.index("downtime")] for row in table.rows}
+    gaps = {str(row["round"]): row["without_writes_s"] for row in document["rounds"] if row["judged"]}
+    assert all(cells[number] == f"{gap:.2f}" for number, gap in gaps.items())
+    if line.startswith("passed"):
+        assert len(ended.rounds) == plan.rounds
+        assert max(gaps.values()) <= (plan.max_unavailable_s or 30)
+    if not gaps:
+        return
+    if ended.rolling:
+        assert document["rolling_restart"]["without_writes_s"] == pytest.approx(sum(gaps.values()))
+        assert cells["total"] == f"{document['rolling_restart']['without_writes_s']:.2f}"
+        claim = f"total write downtime {cells['total']} s"
+    else:
+        spread, only = document["spread"]["without_writes_s"], cells[next(iter(gaps))]
+        assert spread["median"] == pytest.approx(median(gaps.values()))
+        assert [cells.get(key, only) for key in ("median", "max")] == [
+            f"{spread[key]:.2f}" for key in ("median", "max")
+        ]
+        claim = f"write downtime median {spread['median']:.2f} s, max {spread['max']:.2f} s"
+    assert claim in line
+    assert claim in document["verdict"]
+
+
+def test_a_reason_does_not_depend_on_its_exit_code():
+    assert {word_of(ExitReason(code, "the disk is full: /results")) for code in EXIT_CODES} == {"the disk is full"}
+
+
+def test_the_reasons_that_0_2_0_derived_from_exit_codes_are_corrected():
+    assert word_of(ExitReason(1, "drill: no round could be judged", "no request succeeded")) == "no round checked"
+    gone = ExitReason(4, "drill: http://a:1 did not come back: refused for 30 s", "unavailable too long")
+    assert word_of(gone) == "node did not come back"
+    figures = {"verdict": "no request succeeded", "reasons": ["no request succeeded", "generator-bound"]}
+    manifest = manifest_from({"id": "a", "kind": "drill", "started": 0.0, "figures": figures})
+    assert manifest.figures.reasons == ("no round checked", "generator-bound")
