@@ -71,7 +71,8 @@ class Capacity:
     @property
     def failing(self) -> Trial | None:
         """A failed trial at the lowest rate that mostly failed, or ever caused an election."""
-        order = (TrialOutcome.ELECTION, TrialOutcome.OVERLOADED, TrialOutcome.GENERATOR)
+        # The cluster is blamed only if the generator was not at fault in any trial at that rate.
+        order = (TrialOutcome.ELECTION, TrialOutcome.GENERATOR, TrialOutcome.OVERLOADED)
         failed = [
             one
             for one in self.trials

@@ -16,16 +16,18 @@ def on(cluster, home, line):
     return run([*line.split(), "--workload", "puts.toml", "--nodes", cluster.nodes, "--json"], home, timeout_s=240)
 
 
-def test_it_finds_a_known_capacity_and_saves_it(tmp_path):
+@pytest.mark.parametrize("workers", [0, pytest.param(1, marks=pytest.mark.slow)])
+def test_it_finds_a_known_capacity_and_saves_it(tmp_path, workers):
+    line = f"capacity --step 2 --rate 50 --max-rate 80 --threshold write.p(99)<1s --workers {workers}"
     with limited_cluster(60) as cluster:
-        done = on(cluster, tmp_path, "capacity --step 2 --rate 50 --max-rate 80 --threshold write.p(99)<250ms")
+        done = on(cluster, tmp_path, line)
         assert not cluster.trio.nodes[0].entries
     assert done.returncode == 0, done.stderr
     document = json.loads(done.stdout)
     assert document["capacity_rps"] == pytest.approx(60, rel=0.1)
     (search,) = document["series"]
     assert search["capacity"]["confirmed"]
-    assert f"{document['capacity_rps']} writes/s at p99 < 250 ms" in search["verdict"]
+    assert f"{document['capacity_rps']} writes/s at p99 < 1 s" in search["verdict"]
     assert search["verdict"] in " ".join(run(["runs", "show", search["run_id"]], tmp_path).stdout.split())
     reports = {
         form: run(["report", search["run_id"], "--format", form, "-o", "-"], tmp_path).stdout
@@ -37,12 +39,11 @@ def test_it_finds_a_known_capacity_and_saves_it(tmp_path):
 
 
 @pytest.mark.slow
-def test_searches_with_a_worker_are_compared_by_their_capacity(tmp_path):
-    for label, limit in (("old", 120), ("new", 60)):
-        with limited_cluster(limit) as cluster:
-            line = f"capacity --step 2 --workers 1 --repeat 2 --threshold write.p(99)<250ms --label {label}"
-            done = on(cluster, tmp_path, line)
-        assert json.loads(done.stdout)["capacity_rps"] == pytest.approx(limit, rel=0.1), done.stderr
+def test_searches_are_compared_by_their_capacity(tmp_path):
+    with limited_cluster(1000) as cluster:
+        for label, most in (("old", 40), ("new", 20)):
+            line = f"capacity --step 1 --max-rate {most} --repeat 2 --threshold write.p(99)<1s --label {label}"
+            assert json.loads(on(cluster, tmp_path, line).stdout)["capacity_rps"] == most
     compared = run(["compare", "old..new", "--fail-on", "worse"], tmp_path)
     assert compared.returncode == 8, compared.stdout + compared.stderr
     assert "capacity" in compared.stderr

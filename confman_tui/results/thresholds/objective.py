@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
 from confman_tui.core.errors import UsageError
-from confman_tui.load.saturation import CPU_LIMIT
+from confman_tui.load.saturation import CPU_LIMIT, MUCH_WAITING
 from confman_tui.results.capacity import Trial, TrialOutcome
 from confman_tui.results.model import ScenarioResult, Unit
 from confman_tui.results.thresholds.evaluation import final
@@ -112,7 +112,7 @@ def applies(threshold: Threshold, scenario: Scenario) -> bool:
 
 def fell_behind(result: ScenarioResult, step_s: float, idle_s: float) -> bool:
     """Whether requests piled up, so that a longer run would fail any limit on latency."""
-    outcome, slack_s = result.outcome, MOST_BEHIND * step_s
+    outcome, slack_s = result.outcome, MOST_BEHIND * (result.warmup_s + step_s)
     queued_s = result.duration_s - step_s - idle_s + outcome.not_started / (result.rate or 1)
     # A growing queue delays the median by half its final length; a hiccup at the end does not.
     growing = (outcome.p50_us or 0) / 1e6 - idle_s > slack_s / 2
@@ -123,8 +123,11 @@ def _generator_was_busy(result: ScenarioResult) -> bool:
     """Also for trials that are too short for `ScenarioResult.generator_bound`."""
     gauges = result.generator.gauges if result.generator is not None else {}
     threads = (("engine_cpu", "engine_wait"), ("worker_cpu_max", "worker_wait_max"))
-    busiest = max(sum(gauges[name].mean for name in names if name in gauges) for names in threads)
-    return result.generator_bound is not None or busiest > CPU_LIMIT
+    for cpu, wait in ([gauges[name].mean if name in gauges else 0.0 for name in names] for names in threads):
+        starved = wait > max(MUCH_WAITING, 2 * cpu)
+        if starved or cpu + wait > CPU_LIMIT:
+            return True
+    return result.generator_bound is not None
 
 
 def _more_workers(result: ScenarioResult) -> str:

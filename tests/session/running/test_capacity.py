@@ -6,6 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.load.generator_use import GeneratorUse, Used
 from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.model import Series, SeriesKind, SeriesPoint
@@ -48,6 +49,8 @@ def test_it_backs_off_after_an_election(limit):
 
 def test_a_limit_that_is_not_the_clusters_gives_at_least():
     assert "at least 400 writes/s" in search(lambda rate, _: SUSTAINED if rate <= 400 else GENERATOR).sentence
+    mixed = (Trial(100, SUSTAINED), Trial(104, OVERLOADED), Trial(104, GENERATOR))
+    assert Capacity("", "", mixed).at_least
     capped = search(lambda *_: SUSTAINED, ceiling=300)
     assert [trial.rate for trial in capped.trials] == [100, 200, 300, 300]
     assert capped.at_least
@@ -68,6 +71,7 @@ def trial_result(outcome=None, **changes):
         ({"p50_us": 900_000}, {"duration_s": 16.8}, OVERLOADED, "piled up"),
         ({}, {"duration_s": 16.8}, SUSTAINED, ""),
         ({"not_started": 300}, {"generator_bound": GeneratorBound(5, "", "")}, GENERATOR, "--workers"),
+        ({"p99_us": 6_000_000}, {"generator": GeneratorUse({"engine_wait": Used(0.3, 0.5)})}, GENERATOR, "--workers"),
         ({"not_started": 300}, {"users": 2}, GENERATOR, "--users"),
         ({}, {"elections": (result_samples.election(fault=None),)}, ELECTION, ""),
         ({"stopped_early": True}, {}, VOID, ""),
