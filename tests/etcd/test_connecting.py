@@ -93,7 +93,7 @@ def test_a_reader_of_kubernetes_keys_connects_with_the_variables_of_etcdctl(tmp_
 
 def test_a_gateway_that_is_off_is_named(tmp_path):
     with etcd({"enable-grpc-gateway": "false"}) as (url, _):
-        done = run([*WRITE, "--nodes", url, "--protocol", "http"], tmp_path)
+        done = run([*WRITE, "--nodes", url], tmp_path, CONFMAN_BENCH_PROTOCOL="http")
     assert done.returncode == 3
     assert "JSON gateway turned off" in done.stderr
 
@@ -106,13 +106,14 @@ def test_server_name_context_and_a_certificate_with_a_common_name(tmp_path):
     with etcd(options, make_context(TlsOptions(str(ca), cert_file=str(pem), server_name="etcd.test"))) as (url, call):
         address = url.removeprefix("https://")
         (tmp_path / "c.toml").write_text(f"[contexts.lab]\nendpoints = '{address}'\ncacert = '{ca}'\ncert = '{pem}'")
-        flags = [*WRITE, "--config", "c.toml", "--context", "lab", "--protocol", "http", "--tls-server-name"]
+        flags = [*WRITE, "--config", "c.toml", "--context", "lab", "--tls-server-name"]
         assert "expects TLS" in run([*WRITE, "--nodes", address], tmp_path).stderr
         assert "for another host" in run([*flags, "other.test"], tmp_path).stderr
         done = run([*flags, "etcd.test", "--threshold", "failures.count==0"], tmp_path)
         assert done.returncode == 0, done.stderr
         enable_users(call)
-        refused = run([*flags, "etcd.test", "--user", "root"], tmp_path, CONFMAN_BENCH_PASSWORD="s3cret")
+        variables = {"CONFMAN_BENCH_PASSWORD": "s3cret", "CONFMAN_BENCH_PROTOCOL": "http"}
+        refused = run([*flags, "etcd.test", "--user", "root"], tmp_path, **variables)
     assert " lab " in run(["runs"], tmp_path).stdout
     assert refused.returncode == 3
     assert "common name" in refused.stderr

@@ -122,7 +122,7 @@ def _memory(runs: Sequence[Manifest]) -> float | None:
 
 
 def _length(runs: Sequence[Manifest]) -> float | None:
-    return _mean([run.duration_s for run in runs])
+    return _mean([run.duration_s for run in runs if not run.objective])
 
 
 def _mean(values: Sequence[float | None]) -> float | None:
