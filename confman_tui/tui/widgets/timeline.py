@@ -17,6 +17,7 @@ from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, clock_words
 from confman_tui.tui.charts.grid import Grid
 from confman_tui.tui.charts.lanes import Lanes, label_width
 from confman_tui.tui.charts.palette import FAULT_GLYPH, LANE_GLYPHS, MENDED_GLYPH, STATE_GLYPHS, term_role
+from confman_tui.tui.charts.reads_lane import STALE_GLYPH
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.moments import Moment
 from confman_tui.tui.node_names import display_names, name_of
@@ -248,6 +249,8 @@ def _legend(axis: TimeAxis, history: History) -> list[TitlePart]:
         f"{FAULT_GLYPH} fault" if fault.kind in HURTING else f"{MENDED_GLYPH} fault undone"
         for fault in account.faults_between(axis.start, axis.end)
     )
+    if history.reads.any:
+        words.insert(len(usual), f"reads: {STALE_GLYPH} stale, × failed")
     return [(word, "dim") for word in words]
 
 

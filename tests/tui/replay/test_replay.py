@@ -31,7 +31,10 @@ def comparable(lines):
     """The screen without what must differ: the line that says that it is a replay, the line of keys, and and the
     keys that start or stop something live."""
     table = next(number for number, line in enumerate(lines) if "key scenario" in line)
-    shown = [line[:3] + " " + line[4:] if table < number < table + 8 else line for number, line in enumerate(lines)]
+    shown = [
+        line[:3] + " " + line[4:] if table < number < table + len(CATALOGUE) + 2 else line
+        for number, line in enumerate(lines)
+    ]
     said = " ".join(shown[1].replace("s stops it", "").split())
     return [said, *shown[2:-1]]
 
