@@ -19,7 +19,7 @@ async def test_the_header_names_where_reads_go_when_it_is_not_everywhere(tmp_pat
             replace(screen_story.configuration(), reads=Reads.ENTRY), replace(begun, at=now + 1, reads=Reads.FOLLOWERS)
         )
         assert "reads from the followers" in board.text()
-        assert "next runs: reads from the entry" in board.text()
+        assert "next runs: reads from the --host endpoint" in board.text()
 
 
 async def test_the_details_show_each_node_s_rate_and_percentiles(tmp_path):
