@@ -5,7 +5,7 @@
 Needs etcd, openssl and kube-apiserver (conda-forge: kubernetes-server) on the PATH. Ten writers update ConfigMaps
 through the API server while write-10u runs, both with a 10 s timeout and a 40 s keep-alive. The failure period runs
 from the fault to the end of the last failed request. Timeouts decide it, not CPU, so the three faults run at the same
-time, each on its own etcd and API server: about 90 s and 1.5 GB of memory.
+time, each on its own etcd and API server: about two minutes, or four with --serial.
 """
 
 import argparse
