@@ -27,5 +27,5 @@ class LastRun(FrameLines):
             is_last = series.points[-1].results[0].outcome.started == state.last.outcome.started
             said = verdict.parts(series, "capacity", look) if is_last and not state.searching else said
         span = state.last_span
-        when = [Part(f"{clock_words(span[0])} to {clock_words(span[1])}", look.dim, 9)] if span is not None else []
+        when = [Part(f"{clock_words(span[0])} to {clock_words(span[1])}", look.dim, 99)] if span is not None else []
         return (line(width, said, when, gap=" · "),)
