@@ -11,10 +11,12 @@ from itertools import pairwise
 from confman_tui.cluster.election_cause import GONE_S, Evidence
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.settings.fault_kinds import ENDS_PROCESS
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
 
 WITHIN_S = 0.7
 """Less than the default election timeout of etcd, and the shortest of Consul, minus a heartbeat."""
+_HANDOVER_S = 0.3
+"""How long followers may still name a leader that has closed its port and is handing over."""
 _LEADERLESS_S = 0.2
 """Nodes that were without a working leader for longer were waiting for a timeout."""
 
@@ -41,7 +43,9 @@ def transfer_evidence(known: Evidence, election: Election) -> str:
         return ""  # it did not know of its successor, or a follower had already given it up
     quick = taken_over - last_led < WITHIN_S
     if closed is not None:
-        waited = any(poll.sent > closed + _LEADERLESS_S for poll in before)
+        # After our own stop a handover is expected, and may be slow on a busy machine.
+        patience_s = WITHIN_S if fault is not None and fault.kind is FaultKind.STOP else _HANDOVER_S
+        waited = any(poll.sent > closed + patience_s for poll in before)
         # etcd closes its client port first, and keeps leading until the open requests have ended.
         served = _wrote_throughout(known, last_led)
         return "the old leader handed over and shut down" if served or (quick and not waited) else ""

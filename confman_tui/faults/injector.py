@@ -189,7 +189,7 @@ class FaultInjector:
             raise FaultRefusedError(f"{self.name(node)}: {why}")
         if why := self._why_no_fault(kind, node) if kind in UNDONE_BY else self._why_no_undo(kind, node):
             raise FaultRefusedError(f"{self.name(node)} {why}")
-        if (undo := UNDONE_BY.get(kind)) in self.means.commands:
+        if (undo := UNDONE_BY.get(kind)) is not None and undo in self.means.commands:
             # Refuses a fault whose undo can't be spelled out, and resolves {member} while the node is still a member.
             self._control.describe(node, undo)
 

@@ -2,20 +2,22 @@
 
 import json
 import os
-import re
 import signal
 import uuid
-from pathlib import Path
 
 import pytest
 
 from tests.support import program
 from tests.support.disturbed import DISTURBED, DRILLS
+from tests.support.fault_runs import PAGE, use_recipe
 from tests.support.hosts import CUT, OWN, URLS, Hosts, are_possible
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.etcd
-PAGE = (Path(__file__).parents[2] / ".github/ELECTIONS.md").read_text()
+
+RARE = [
+    pytest.param(how, marks=pytest.mark.slow) for how in ("docker stop", "kubectl stop", "kubeadm kill", "kubeadm stop")
+]
 
 
 @pytest.fixture
@@ -33,15 +35,13 @@ def hosts(tmp_path, monkeypatch):
 
 def started(hosts, tool, *arguments):
     """The program with the recipe for this tool as its settings file."""
-    (recipe,) = [block for block in re.findall(r"```toml\n(.*?)```", PAGE, re.S) if f'"{tool} ' in block]
     home = hosts.folder.parent
-    (home / "config/confman-tui").mkdir(parents=True, exist_ok=True)
-    (home / "config/confman-tui/config.toml").write_text(recipe)
+    use_recipe(home, {"ssh": "systemctl", "kubeadm": "crictl ps"}.get(tool, tool))
     flags = [*arguments, "--nodes", ",".join(URLS), "--yes", "--json"]
     return program.StartedProgram(flags, home, PATH=f"{hosts.folder}:{os.environ['PATH']}")
 
 
-@pytest.mark.parametrize("how", ["ssh kill", "ssh isolate", "docker kill", "docker pause", "kubectl kill"])
+@pytest.mark.parametrize("how", ["ssh kill", "ssh isolate", "docker kill", "docker pause", "kubectl kill", *RARE])
 def test_a_drill_over_slow_links_is_judged_and_loses_nothing(hosts, how):
     assert CUT in PAGE
     tool, fault = how.split()
@@ -55,7 +55,8 @@ def test_a_drill_over_slow_links_is_judged_and_loses_nothing(hosts, how):
     (row,) = document["rounds"]
     assert row["judged"]
     assert row["new_leader"] != row["node"]
-    assert row["without_writes_s"] > 0
+    assert row["transfer"] is (fault == "stop")
+    assert row["without_writes_s"] > 0 or row["transfer"]
     assert (document["verification"]["judged"], document["verification"]["lost"]) == (True, 0)
     assert "the command returned after" in drill.said()
     assert hosts.hurt() == []

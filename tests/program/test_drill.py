@@ -103,7 +103,8 @@ def assert_returned(document, log, home):
         undone = {"kill": "restart", "pause": "resume", "isolate": "heal"}[row["fault"]]
         assert f"fault: {undone} {row['node']} (drill)" in log
         assert line.startswith(f"drill round {number} of {len(rows)}: ")
-        assert line.endswith(f" s write downtime, back after {short_seconds(row['return_s'])}")
+        assert " s write downtime, " in line
+        assert line.endswith(f", back after {short_seconds(row['return_s'])}")
         assert row["return_s"] > 0.0
         assert row["no_return"] == ""
         assert float(written["return_s"]) == row["return_s"]
@@ -188,7 +189,7 @@ def test_fifty_rounds_lose_and_leak_nothing_and_need_no_hand(tmp_path):
 def test_a_limit_that_is_broken_is_exit_4(tmp_path):
     arguments = ["--rounds", "1", "--max-unavailable", "0.1s", "--demo-election-timeout", "500-900"]
     document, _ = drilled(arguments, tmp_path, 4)
-    assert "broken" in document["verdict"]
+    assert "exceeded" in document["verdict"]
 
 
 def test_faults_on_an_external_cluster_must_be_allowed(node, tmp_path):
@@ -245,7 +246,7 @@ def test_a_drill_on_a_cluster_that_lacks_a_node(tmp_path):
         cluster.kill(lacking)
         started = StartedProgram(["drill", "--nodes", ",".join(cluster.urls), "--allow-faults"], tmp_path)
         assert started.wait_end() == 3, started.said()
-        assert f"a drill needs every node, and it lacks {lacking} (refused)" in started.said()
+        assert f"a drill needs every node, and it lacks {lacking} (down)" in started.said()
         started.assert_nothing_left()
 
 
@@ -261,6 +262,6 @@ def test_a_node_that_never_comes_back_ends_the_drill(tmp_path):
             started.process.kill()
         document = json.loads(started.output.read_text())
         assert len(document["rounds"]) == 1
-        assert "did not come back: refused for 2 s" in document["verdict"]
+        assert "did not come back: still down after 2 s" in document["verdict"]
         assert any(url in document["verdict"] for url in cluster.urls)
         assert document["verification"]["lost"] == 0

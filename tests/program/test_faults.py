@@ -64,8 +64,8 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path):
         assert abs(outage.start - fault.at) <= outage.uncertainty_s + 0.05
         assert gap.start_s + story.origin == pytest.approx(outage.start, abs=0.001)
         length = f"{outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
-        assert f"no write for {length}; {fault.text}" in report
-        assert f"no write for {length}; {fault.text}" in " ".join(done.stdout.split())
+        assert f"write downtime {length}; {fault.text}" in report
+        assert f"write downtime {length}; {fault.text}" in " ".join(done.stdout.split())
     shown = course(RunStore(tmp_path / "results").find(held.id), data.result, threading.Event()).history
     for outage in outages:
         under_cursor = shown.moment(outage.start + 0.05, outage.end + 1).outage

@@ -108,6 +108,10 @@ class Hosts:
         )
         (self.folder / f"{number}.pid").write_text(str(node.pid))
 
+    def end_pod(self, number, how):
+        os.kill(self.pid(number), how)
+        self.start(number, after_s=4)  # as Kubernetes does
+
     def pid(self, number):
         return int((self.folder / f"{number}.pid").read_text())
 
@@ -129,10 +133,17 @@ def stand_in(program, *words):
         case ["ssh", host, "sudo", "nft", "delete", "table", "inet", "cut"]:
             hosts.on(host[-1], "nft delete table inet cut")
         case ["docker", verb, name]:
-            os.kill(hosts.pid(name[-1]), {"kill": 9, "pause": signal.SIGSTOP, "unpause": signal.SIGCONT}[verb])
-        case ["kubectl", "delete", "pod", name, "--grace-period=0", "--force"]:
-            os.kill(hosts.pid(int(name[-1]) + 1), signal.SIGKILL)
-            hosts.start(int(name[-1]) + 1, after_s=4)  # as its StatefulSet does
+            os.kill(
+                hosts.pid(name[-1]), {"kill": 9, "stop": 15, "pause": signal.SIGSTOP, "unpause": signal.SIGCONT}[verb]
+            )
+        case ["kubectl", "get", "pod", name, "-o", _]:
+            print(f"{NET}{name[-1]} containerd://{name}")
+        case ["kubectl", "delete", "pod", name]:
+            hosts.end_pod(name[-1], signal.SIGTERM)
+        case ["ssh", host, "sudo", "crictl", "stop", "--timeout", "0", name] if name == f"n{host[-1]}":
+            hosts.end_pod(host[-1], signal.SIGKILL)
+        case ["ssh", host, line] if f"pod.name=etcd-n{host[-1]} | xargs sudo crictl stop" in line:
+            hosts.end_pod(host[-1], signal.SIGKILL if line.endswith(" 0") else signal.SIGTERM)
         case _:
             sys.exit(f"not understood: {words}")
     if (hosts.folder / "hang").exists():

@@ -115,5 +115,7 @@ class OutageBounds:
         possible = max(latest, denied or latest, at - slow if at - begun > slow else latest)
         longest, shortest = at - (beginning.lost or beginning.start) + 2 * CLIENT_S, possible - latest
         uncertainty = (longest - shortest) / 2 + beginning.blind
-        proven = shortest > CLIENT_S and (self.waits.known or denied is not None or self.is_overdue(at - begun))
+        # The very first write has nothing to be compared with.
+        overdue = self.waits.longest_s > 0 and self.is_overdue(at - begun)
+        proven = shortest > CLIENT_S and (self.waits.known or denied is not None or overdue)
         return Bounds((longest + shortest) / 2, uncertainty, beginning.from_poll, proven)

@@ -63,7 +63,7 @@ class ServiceEvidence:
         """The last moment in [since, until] at which this node is known to have accepted no writes."""
         found = [at for at in self._failed.get(node, ()) if since <= at <= until]
         # Followers of etcd and Consul forward writes, so not leading means nothing while another node leads.
-        if not self._one_leader_since(since):
+        if not self._one_leader(since - _POLLS_APART_S, until + _POLLS_APART_S):
             found += [at for at, leads in self._polled.get(node, ()) if not leads and since <= at <= until]
         return max(found, default=None)
 
@@ -83,9 +83,9 @@ class ServiceEvidence:
         failed = any(starts[-1] >= since for starts in self._failed.values())
         return failed or self.last_leading(since - _POLLS_APART_S, float("inf")) is not None
 
-    def _one_leader_since(self, since: float) -> bool:
-        """Whether one node has led at each of its polls since shortly before then, and no other at any."""
-        roles = [{leads for at, leads in polls if at >= since - _POLLS_APART_S} for polls in self._polled.values()]
+    def _one_leader(self, since: float, until: float) -> bool:
+        """Whether one node has led at each of its polls in this period, and no other at any."""
+        roles = [{leads for at, leads in polls if since <= at <= until} for polls in self._polled.values()]
         return [role for role in roles if True in role] == [{True}]
 
     def last_leading(self, since: float, until: float) -> float | None:

@@ -94,7 +94,7 @@ def brute_force(writes):
         slow = max(0.1, 2 * wait)
         possible = max([latest, *denied, *([end - slow] if end - begun > slow else [])])
         longest, shortest = end - begin + 0.02, possible - latest
-        if shortest <= 0.01 or not (len(samples) >= 4 or denied or end - begun > wait + max(1.0, 2 * wait)):
+        if shortest <= 0.01 or not (len(samples) >= 4 or denied or (wait and end - begun > wait + max(1.0, 2 * wait))):
             continue
         first_counted = tries[0] if tries and counted_from == before else counted_from
         intended = sum(

@@ -1,0 +1,120 @@
+"""Faults by the user's commands on real etcd: each is confirmed, and none removes the quorum by accident."""
+
+import json
+import sys
+
+import pytest
+
+from tests.support import program
+from tests.support.etcd_members import etcd_members
+from tests.support.fault_runs import ROLLING, assert_halts, assert_rolled, document_of, use_recipe
+from tests.support.services import services, sshd
+from tests.support.waiting import wait_for
+
+pytestmark = pytest.mark.etcd
+
+
+@pytest.fixture
+def cluster():
+    with etcd_members() as members:
+        yield members
+
+
+@pytest.fixture
+def service(cluster, tmp_path):
+    with services(tmp_path / "services", cluster.members) as path:
+        yield path
+
+
+@pytest.fixture
+def scheduled(cluster, tmp_path):
+    def run(schedule, seconds, code, kill, restart, wait="3"):
+        flags = ["--headless", "--nodes", ",".join(cluster.urls), "--scenario", "write-1u", "--duration", str(seconds)]
+        flags += ["--wait", wait, "--faults", schedule, "--kill-cmd", kill, "--restart-cmd", restart]
+        return document_of(flags, tmp_path, code)["scenarios"][0]
+
+    return run
+
+
+def test_after_a_failed_restart_the_next_node_is_left_alone(cluster, service, scheduled):
+    cluster.move_leader(cluster.members[0])
+    schedule = "kill node:2 @500ms for 500ms; kill node:3 @2s for 500ms"
+    row = scheduled(schedule, 3, 4, f"{service} KILL {{member}}", "false {member}")
+    assert (service.parent / "calls").read_text() == "KILL n2\n"
+    assert "to restart it, run: false n2" in row["reasons"][0]["text"]
+
+
+def test_a_slow_kill_is_ours_and_the_dead_node_has_not_caught_up(service, scheduled):
+    row = scheduled("kill leader @200ms for 1s", 7, 4, f"sh -c 'sleep 3; {service} KILL {{member}}'", "true {member}")
+    kill, restart = row["faults"]
+    assert kill["offset_s"] + 2.9 < kill["effect_s"] < restart["offset_s"] - 0.9
+    assert [(one["cause"], one["transfer"]) for one in row["elections"]] == [("injected", False)]
+    assert not any(one["caught_up_s"] for one in row["returns"])
+
+
+def test_a_fault_that_was_not_injected_is_inconclusive(scheduled):
+    row = scheduled("kill leader @200ms for 500ms", 1, 11, "false {number}", "true {number}")
+    assert row["reasons"][0]["word"] == "fault not injected"
+    assert "ended with code 1" in row["faults"][0]["not_done"]
+
+
+def test_a_graceful_kill_and_an_early_return_are_warnings(service, scheduled):
+    supervised = f"sh -c '{service} stop {{member}}; sleep 0.5; {service} start {{member}}'"
+    row = scheduled("kill leader @1s", 6, 0, supervised, "false {member}", wait="30")
+    (finding,) = [one for one in row["findings"] if one["check"] == "faults"]
+    assert (row["state"], row["elections"][0]["transfer"]) == ("marked", True)
+    assert "behaved like a graceful stop" in finding["summary"]
+    assert "returned early" in finding["summary"]
+
+
+@pytest.mark.parametrize(("how", "cause"), [("terminate", "transfer"), ("move", "transfer"), ("kill", "node_gone")])
+def test_a_watch_tells_a_transfer_from_a_crash(cluster, tmp_path, how, cause):
+    watch = program.StartedProgram(["watch", "--nodes", ",".join(cluster.urls), "--headless", "--json"], tmp_path)
+
+    def elections():
+        events = map(json.loads, watch.output.read_text().split("\n")[:-1])
+        return [event for event in events if event["event"] == "election"]
+
+    try:
+        wait_for(lambda: "leader_serving" in watch.output.read_text(), watch.output.read_text)
+        if how == "move":
+            cluster.move_leader(cluster.followers()[0])
+        else:
+            getattr(cluster.leader().process, how)()
+        assert wait_for(elections, watch.said)[0]["cause"] == cause
+    finally:
+        watch.process.terminate()
+        watch.wait_end()
+
+
+def test_a_drill_on_two_voters_and_a_learner_is_refused_before_any_write(tmp_path):
+    with etcd_members(2) as cluster:
+        cluster.add_learner()
+        done = program.run(["drill", "--nodes", ",".join(cluster.urls), "--fault", "pause", "--allow-faults"], tmp_path)
+        assert (done.returncode, cluster.revision()) == (2, 1), done.stderr
+        assert "has 2 and 1 without a vote" in done.stderr
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs several loopback addresses")
+@pytest.mark.timeout(240)
+@pytest.mark.parametrize(
+    "fault", ["rolling-restart", *(pytest.param(kind, marks=pytest.mark.slow) for kind in ("kill", "pause"))]
+)
+def test_the_ssh_recipe_against_a_real_sshd(tmp_path, fault):
+    use_recipe(tmp_path, "systemctl")
+    with (
+        etcd_members(own_addresses=True) as cluster,
+        services(tmp_path / "services", cluster.members) as service,
+        sshd(tmp_path / "ssh", service) as path,
+    ):
+        drill = ROLLING if fault in ROLLING else ["drill", "--fault", fault, "--rounds", "1"]
+        document = document_of([*drill, "--nodes", ",".join(cluster.urls)], tmp_path, PATH=path)
+    assert (tmp_path / "ssh/log").read_text().count("Accepted publickey") == 2 * len(document["rounds"])
+    assert document["rounds"][-1]["transfer"] is (fault in ROLLING)
+    if fault in ROLLING:
+        assert_rolled(document)
+
+
+@pytest.mark.slow
+def test_a_rolling_restart_halts_when_a_member_does_not_return(cluster, service, tmp_path):
+    assert_halts(cluster, service, tmp_path)
