@@ -18,12 +18,13 @@ from confman_tui.clients import bounds
 from confman_tui.clients.answers import Answer, redirected_again, redirected_away
 from confman_tui.clients.api import NotConfmanError, OversizedError
 from confman_tui.clients.http_failures import plain
-from confman_tui.clients.light_transport import MOST_BYTES, LightTransport
+from confman_tui.clients.light_transport import MOST_BYTES
 from confman_tui.clients.policy import Call, Credentials, Login, Refusal, Step
 from confman_tui.clients.redirects import NO_OTHERS, target_of
 from confman_tui.clients.tls import plain_context
+from confman_tui.clients.transports import transport_for
 from confman_tui.settings.values import size_words
-from confman_tui.systems.interface import Access, Meaning, Outcome, Request
+from confman_tui.systems.interface import GRPC, Access, Meaning, Outcome, Request
 
 BLOCK_BYTES: Final = 16 * bounds.KB
 """The body of a stream is passed on in blocks of at least this size, even if a node sends single bytes."""
@@ -79,13 +80,14 @@ class Exchange:
         self._timeout_s = timeout_s
         self._connect_s = connect_s
         self._turns = asyncio.Semaphore(concurrency)
-        self._light = LightTransport(tls)
+        self._grpc = access.protocol == GRPC
+        self._light = transport_for(access.protocol, tls)
         self._http = httpx.AsyncClient(
             timeout=httpx.Timeout(timeout_s, connect=connect_s, pool=None),
             # the semaphore bounds the number of connections
             limits=httpx.Limits(max_connections=None, max_keepalive_connections=concurrency, keepalive_expiry=30.0),
             verify=tls,
-            transport=self._light if light else None,
+            transport=self._light if light or self._grpc else None,
             follow_redirects=False,
             trust_env=False,
         )
@@ -140,7 +142,9 @@ class Exchange:
     ) -> AsyncGenerator[tuple[Opened, AsyncGenerator[bytes]]]:
         """Like `stream`, for an endless response: its lines, of up to ``limit`` bytes each. It has a connection of its
         own, and no deadline once it has begun."""
-        async with httpx.AsyncHTTPTransport(verify=self._tls, trust_env=False) as transport:
+        tls = self._tls
+        transport = transport_for(GRPC, tls) if self._grpc else httpx.AsyncHTTPTransport(verify=tls, trust_env=False)
+        async with transport:
             async with asyncio.timeout(self._connect_s + self._timeout_s):
                 opened = await self._open(node, request, bounds.PROBLEM_BYTES, transport)
             async with aclosing(opened.response), aclosing(_lines(opened, limit)) as lines:

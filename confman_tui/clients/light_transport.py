@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from collections.abc import Sequence
-from typing import Any, Final, cast
+from collections.abc import Callable, Sequence
+from typing import Any, Final, TypeVar, cast
 
 import httptools
 import httpx
@@ -20,6 +20,15 @@ MOST_BYTES: Final = MB
 """An answer with a larger body is cut off after it, so that callers that allow no more see that it is too large."""
 FRAME_BYTES: Final = PROBLEM_BYTES
 """Bound of what is not body: headers, interim answers, sizes of chunks, trailers."""
+
+Origin = tuple[str, str, int]
+"""Scheme, host and port."""
+_P = TypeVar("_P", bound=asyncio.Protocol)
+
+
+def origin_of(url: httpx.URL) -> Origin:
+    """What connections are shared by."""
+    return url.scheme, url.host, url.port or (443 if url.scheme == "https" else 80)
 
 
 class _Connection(asyncio.Protocol):
@@ -156,16 +165,13 @@ class LightTransport(httpx.AsyncBaseTransport):
     def __init__(self, tls: ssl.SSLContext) -> None:
         """``tls``: which certificates are accepted."""
         self._tls = tls
-        self._idle: dict[tuple[str, str, int], list[_Connection]] = {}
-        self._begin_with: dict[tuple[str, str, int], int] = {}
+        self._idle: dict[Origin, list[_Connection]] = {}
+        self._begin_with: dict[Origin, int] = {}
         """Per node with several addresses: the place of the one that answered last, or after one that did not."""
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         """Raises httpx.ConnectError, ConnectTimeout, ReadError, RemoteProtocolError or LocalProtocolError."""
-        url = request.url
-        secure = url.scheme == "https"
-        node = (url.scheme, url.host, url.port or (443 if secure else 80))
-        idle = self._idle.setdefault(node, [])
+        idle = self._idle.setdefault(origin_of(request.url), [])
         head = _head(request)
         body = b"".join([part async for part in cast(httpx.AsyncByteStream, request.stream)])
         while idle:
@@ -173,19 +179,19 @@ class LightTransport(httpx.AsyncBaseTransport):
             if connection.reusable:
                 break
         else:
-            connection = await self._connect(node, request.extensions.get("timeout", {}).get("connect"))
+            connection = await self._connect(request, _Connection, self._tls)
         response = await connection.send(head + body)
         if connection.reusable:
             idle.append(connection)
         return response
 
-    async def _connect(self, node: tuple[str, str, int], within_s: float | None) -> _Connection:
+    async def _connect(self, request: httpx.Request, protocol: Callable[[], _P], tls: ssl.SSLContext) -> _P:
         loop = asyncio.get_running_loop()
-        scheme, host, port = node
+        scheme, host, port = node = origin_of(request.url)
         secure = scheme == "https"
         failure: OSError | None = None
         try:
-            async with asyncio.timeout(within_s):
+            async with asyncio.timeout(request.extensions.get("timeout", {}).get("connect")):
                 addresses: Sequence[Any] = await loop.getaddrinfo(host, port, type=1)
                 first = self._begin_with.get(node, 0)
                 for place in range(first, first + len(addresses)):
@@ -193,10 +199,10 @@ class LightTransport(httpx.AsyncBaseTransport):
                     self._begin_with[node] = place + 1  # if this one is silent, the time ends here
                     try:
                         _, connection = await loop.create_connection(
-                            _Connection,
+                            protocol,
                             address[0],
                             port,
-                            ssl=self._tls if secure else None,
+                            ssl=tls if secure else None,
                             server_hostname=host if secure else None,
                         )
                     except OSError as error:

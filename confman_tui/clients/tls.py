@@ -11,8 +11,10 @@ import os
 import ssl
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from functools import cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
+from weakref import WeakKeyDictionary
 
 from confman_tui.core.errors import UsageError
 from confman_tui.core.saved_text import decoded
@@ -58,6 +60,7 @@ class TlsOptions:
 
 MACHINE_CAS: Final = TlsOptions()
 """The default: the CAs of this machine."""
+_HTTP2_TWINS: Final[WeakKeyDictionary[ssl.SSLContext, Callable[[], ssl.SSLContext]]] = WeakKeyDictionary()
 
 
 def needs_tls(nodes: Iterable[str]) -> bool:
@@ -76,6 +79,7 @@ def make_context(options: TlsOptions, kind: type[ssl.SSLContext] = ssl.SSLContex
         UsageError: the file of CAs can't be used; names it and the setting that it came from.
     """
     context = kind(ssl.PROTOCOL_TLS_CLIENT)
+    _HTTP2_TWINS[context] = cache(partial(make_context, options, kind))
     if options.server_name is not None:
         _pin_server_name(context, options.server_name)
     if options.cert_file is not None:
@@ -97,6 +101,14 @@ def make_context(options: TlsOptions, kind: type[ssl.SSLContext] = ssl.SSLContex
         context.set_default_verify_paths()
         context.load_verify_locations(cafile=certifi.where())
     return context
+
+
+def http2_context(context: ssl.SSLContext) -> ssl.SSLContext:
+    """A context like one from `make_context`, which negotiates HTTP/2. It is a second one because ALPN is a property of
+    the context, and metrics are still read over HTTP/1.1. For any other context, it trusts no CA."""
+    twin = _HTTP2_TWINS.get(context, plain_context)()
+    twin.set_alpn_protocols(["h2"])
+    return twin
 
 
 def plain_context() -> ssl.SSLContext:

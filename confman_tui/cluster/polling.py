@@ -21,9 +21,9 @@ from confman_tui.clients.addresses import is_loopback, normalise
 from confman_tui.clients.bounds import HEALTH_BYTES
 from confman_tui.clients.exchange import compression_of
 from confman_tui.clients.http_failures import GATEWAY, classify, plain
-from confman_tui.clients.light_transport import LightTransport
 from confman_tui.clients.redirects import FOLLOWED, OTHERS, cleaned
 from confman_tui.clients.tls import plain_context
+from confman_tui.clients.transports import transport_for
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.cluster.watch_mode import DEADLINE_S, DEFAULT_POLL_S, LATE_POLL_S
 from confman_tui.core.clock import Clock
@@ -31,7 +31,7 @@ from confman_tui.core.clock import now as program_clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.values import size_words
 from confman_tui.systems import CONFMAN
-from confman_tui.systems.interface import UNKNOWN_CLIENT, Meaning, Request, StatusError, StatusReader, System
+from confman_tui.systems.interface import HTTP, UNKNOWN_CLIENT, Meaning, Request, StatusError, StatusReader, System
 
 HANDSHAKES = 3
 """Round trips that a new connection takes at most: one for TCP, two for TLS."""
@@ -119,6 +119,7 @@ class _NodePoller:
         tls: ssl.SSLContext | None = None,
         system: System = CONFMAN,
         identify: Identify | None = None,
+        protocol: str = HTTP,
     ) -> None:
         self._node = node
         self._system = system
@@ -127,7 +128,7 @@ class _NodePoller:
         self._identify = identify
         self._identified = float("-inf")
         self._ask_with(system.headers(""))
-        self._transport = LightTransport(tls if tls is not None else plain_context())
+        self._transport = transport_for(protocol, tls if tls is not None else plain_context())
         self._kept = False
         self._far = node.startswith("https:") or not is_loopback(node)
         """Whether connecting and asking may take longer than the deadline, although each step is in time."""
@@ -212,6 +213,7 @@ class Poller:
         tls: ssl.SSLContext | None = None,
         system: System = CONFMAN,
         identify: Identify | None = None,
+        protocol: str = HTTP,
     ) -> None:
         """
         Args:
@@ -224,9 +226,11 @@ class Poller:
             tls: which certificates are accepted; None: none.
             system: what the nodes are.
             identify: for nodes that tell their status only to known clients.
+            protocol: see `Access.protocol`.
         """
         self._identify = identify
         self._tls = tls
+        self._protocol = protocol
         self._system = system
         self._nodes = tuple(nodes)
         self._on_poll = on_poll
@@ -302,7 +306,9 @@ class Poller:
 
     async def _watch(self, node: str, place: int) -> None:
         loop = asyncio.get_running_loop()
-        poller = _NodePoller(node, self._clock, self._deadline_s, self._tls, self._system, self._identify)
+        poller = _NodePoller(
+            node, self._clock, self._deadline_s, self._tls, self._system, self._identify, self._protocol
+        )
         self._pollers[node] = poller
         try:
             # The first polls don't wait for their place in the grid, so that the cluster's state is known at once.

@@ -13,6 +13,7 @@ import ssl
 import gevent
 from geventhttpclient.response import HTTPConnectionClosed, HTTPParseError
 
+from confman_tui.clients.grpc.errors import GrpcError, MalformedError, NotProcessedError, TooLargeError
 from confman_tui.clients.redirects import cleaned
 from confman_tui.core.lacking import Lack, lacking
 from confman_tui.history.write_outcome import WriteOutcome
@@ -68,10 +69,21 @@ def of_outcome(status: int, outcome: Outcome, node: str) -> RequestFailure:
     return RequestFailure(Cause.ERROR_STATUS, words, did_not_happen=not_done)
 
 
+def _of_grpc(error: GrpcError) -> RequestFailure:
+    if isinstance(error, NotProcessedError):
+        failure = of_error(error.__cause__) if error.__cause__ else RequestFailure(Cause.RESET, str(error))
+        failure.did_not_happen = True
+        return failure
+    cause = {TooLargeError: Cause.TOO_LARGE, MalformedError: Cause.OTHER}.get(type(error), Cause.RESET)
+    return RequestFailure(cause, str(error))
+
+
 def of_error(error: BaseException) -> RequestFailure:
     """The failure for an error raised by the HTTP client."""
     if isinstance(error, RequestFailure):
         return error
+    if isinstance(error, GrpcError):
+        return _of_grpc(error)
     lack = lacking(error)
     if lack is Lack.FILES:
         return RequestFailure(Cause.OUT_OF_FILES, did_not_happen=True)

@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from math import inf
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from gevent.lock import BoundedSemaphore
 
@@ -21,12 +21,14 @@ from confman_tui.clients.bounds import entry_bytes
 from confman_tui.clients.node_names import full_name, short_names
 from confman_tui.clients.policy import Credentials
 from confman_tui.clients.redirects import target_of
-from confman_tui.clients.tls import make_context
+from confman_tui.clients.tls import http2_context, make_context
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.calls import call_makers, mixed
+from confman_tui.load.connection import ClientOptions
 from confman_tui.load.entries import WriteMaker, reads_of
+from confman_tui.load.http_client import Client
 from confman_tui.load.routing import Balancer
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import Schedule
@@ -35,7 +37,11 @@ from confman_tui.load.targets import ROUTES, TargetBoard, Targets
 from confman_tui.settings.scenarios import Reads, Routing, Target
 from confman_tui.settings.values import MAX_PAYLOAD, shown
 from confman_tui.settings.workload import Workload
+from confman_tui.systems.interface import GRPC
 from confman_tui.workloads.data.key_registry import read_registry
+
+if TYPE_CHECKING:
+    from confman_tui.load.grpc_client import GrpcClient
 
 _SIGN_EVERY_S = 0.05
 """Least time between two reports of trouble: a failing cluster can produce thousands of failures a second."""
@@ -65,6 +71,11 @@ class RunContext:
         self.observer = observer
         self.stock = stock
         self.credentials = Credentials(plan.access, plan.api_key)
+        self.make_client: Callable[[ClientOptions], Client | GrpcClient] = Client
+        if plan.access.protocol == GRPC:
+            from confman_tui.load import grpc_client  # only now: protobuf costs each process memory
+
+            self.make_client = grpc_client.GrpcClient
         self.login_lock = BoundedSemaphore()
         self._ssl_context: Any = None
         self.read_route = ROUTES[Reads.LEADER if plan.target is Target.LEADER else plan.reads]
@@ -98,7 +109,9 @@ class RunContext:
         if any(node.startswith("https:") for node in board.current.nodes):
             # reading the CAs must not count as the latency of the first requests; a wrong file fails those
             with suppress(UsageError):
-                self.ssl_context()
+                context = self.ssl_context()
+                if plan.access.protocol == GRPC:
+                    http2_context(context)
 
     def ssl_context(self, cafile: str | None = None) -> Any:
         """The TLS context of all users, made once. geventhttpclient's own choice of CAs,

@@ -15,7 +15,7 @@ from confman_tui.load.calls import Asked
 from confman_tui.load.causes import RequestFailure
 from confman_tui.load.connection import ClientOptions
 from confman_tui.load.context import RunContext
-from confman_tui.load.http_client import Answer, Client
+from confman_tui.load.http_client import Answer
 from confman_tui.load.response import Response
 from confman_tui.load.routing import NO_RESPONSE
 from confman_tui.load.run_model import Cause
@@ -48,7 +48,7 @@ class Exchange:
         self._credentials = shared.credentials
         self._timeout_s = options.timeout_s
         self._accepts = accepts
-        self._client = Client(options)
+        self._client = shared.make_client(options)
         self.close = self._client.close
         self._answer: Answer | None = None
         self.node = ""

@@ -95,6 +95,7 @@ class Watch:
             tls=tls,
             system=system,
             identify=self._client.headers_instead_of,
+            protocol=options.access.protocol,
         )
         self._scraper = (
             Scraper(

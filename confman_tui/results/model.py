@@ -309,6 +309,8 @@ class ScenarioResult:
     """What else its verdict counts: it was interrupted, or its files could not be written."""
     remarks: tuple[str, ...] = ()
     """What limits its figures on this system, in words."""
+    protocol: str = "http"
+    """Of the load: ``http`` or ``grpc``."""
     membership_changes: tuple[Fact, ...] = ()
     """In order; of repeated runs those of all."""
     findings: tuple[Finding, ...] = ()

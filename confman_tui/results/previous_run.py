@@ -47,6 +47,7 @@ class KeptRun:
         alike = (
             (kept.tier, kept.name, kept.users, kept.payload_bytes, kept.warmup_s, kept.reads)
             == (result.tier, result.name, result.users, result.payload_bytes, result.warmup_s, result.reads)
+            and kept.protocol == result.protocol
             and (kept.payload_kind, kept.workload, kept.rate) == (result.payload_kind, result.workload, result.rate)
             and (kept.request_timeout_s, kept.routing) == (result.request_timeout_s, result.routing)
             and abs(kept.duration_s - result.duration_s) <= _SAME_LENGTH * max(kept.duration_s, result.duration_s)

@@ -1,4 +1,4 @@
-"""etcd 3.4 and newer, through the JSON gateway on its client address.
+"""etcd 3.4 and newer, in the form of its JSON gateway. For gRPC, see `confman_tui.systems.etcd_messages`.
 
 Everything is a POST with a JSON body; keys and values are base64, and 64-bit numbers are texts. Fields that are zero,
 false or empty are left out. Builds differ in the blanks behind commas, and in the HTTP status of the same error.
@@ -17,6 +17,8 @@ from confman_tui.systems import etcd_health
 from confman_tui.systems.base64_value import EncodedValue, text_of
 from confman_tui.systems.cas import Swap, Versioned
 from confman_tui.systems.interface import (
+    GRPC,
+    HTTP,
     UNKNOWN_CLIENT,
     Account,
     Entry,
@@ -101,7 +103,7 @@ class Etcd:
         ignores_case=False,
         transfers_leadership=True,
         longest_election_timeout_s=2.0,
-        remarks={0: "through etcd's JSON gateway; over gRPC it serves some 1.7 times the writes and 3 times the reads"},
+        protocols={HTTP: "HTTP (etcd's JSON gateway)", GRPC: "gRPC"},
         after_cleaning="the benchmark's keys are removed; their history takes space until etcd compacts it",
         advice={
             Meaning.LOGIN: "the session's token is not accepted; check that all members have the same --auth-token",

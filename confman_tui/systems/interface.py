@@ -15,6 +15,9 @@ from confman_tui.systems.vitals import HealthLimits, HealthSeries, Vitals
 
 T_co = TypeVar("T_co", covariant=True)
 
+HTTP, GRPC = "http", "grpc"
+"""The protocols. Requests are always written as HTTP; `confman_tui.clients.grpc` translates those of etcd."""
+
 BATCH_ENTRIES, BATCH_BYTES = 64, 256 * 1024
 """What every system with transactions takes in one."""
 
@@ -115,6 +118,7 @@ class Access:
     """Gets tokens, where the system has them."""
     consistency: str = ""
     """What reads ask for: one of `Facts.consistencies`; empty: the system's default."""
+    protocol: str = HTTP
 
 
 @dataclass(frozen=True, slots=True)
@@ -246,6 +250,13 @@ class Facts:
     """Connections that a node accepts from one address by default; 0: any number."""
     connection_limit_setting: str = ""
     """The name of the server's setting for that."""
+    protocols: Mapping[str, str] = field(default_factory=dict)
+    """What each protocol is called in results, where there is a choice."""
+
+    def remarks_on(self, written_bytes: int, protocol: str) -> tuple[str, ...]:
+        """The remarks on a run that wrote values of this size."""
+        named = [f"protocol: {self.protocols[protocol]}"] if protocol in self.protocols else []
+        return (*named, *(text for least, text in self.remarks.items() if written_bytes >= least))
 
     def explain(self, outcome: Outcome) -> str:
         """The server's reason for a refusal, followed by the advice for it; empty if there is no advice."""

@@ -69,6 +69,7 @@ _TEXTS = {
     "password": "of bench",
     "cert": "client.pem",
     "key": "client.key",
+    "protocol": "grpc",
     "consistency": "serializable",
     "ca-file": "ca.pem",
     "insecure": "true",

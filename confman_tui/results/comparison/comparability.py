@@ -49,6 +49,7 @@ _MUST_AGREE: dict[str, _Property] = {
     "objective": lambda run: run.objective or "none",
     "payload": lambda run: _bytes(run.payload_bytes),
     "kind of payload": lambda run: run.payload_kind,
+    "--protocol": lambda run: run.protocol,
     "--reads": lambda run: run.reads,
     "--writes": lambda run: run.writes,
     "--routing": lambda run: run.routing,

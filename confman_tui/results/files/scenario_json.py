@@ -57,6 +57,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         **_rate_and_latencies(outcome),
         "client_stall_s": result.stall and result.stall.seconds,
         "stalled_users": result.stall.users if result.stall else 0,
+        "protocol": result.protocol,
         "routing": str(result.routing),
         "faults": to_json(result.faults, 3),
         "fault_schedule": result.fault_schedule,

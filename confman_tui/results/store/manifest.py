@@ -127,6 +127,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     payload_bytes: int | None = None
     workload: str = ""
     """`Workload.description` of a workload file or preset."""
+    protocol: str = "http"
     payload_kind: str | None = None
     reads: str | None = None
     """How reads were spread over the nodes (``--reads``); None: it only writes."""

@@ -115,7 +115,7 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
         namespaces=dataset.namespaces,
         keys=dataset.keys,
         api_key=session.cluster.secret,
-        access=replace(session.cluster.found.access, account=session.cluster.client.account),
+        access=replace(session.cluster.found.access_for(scenario.workload), account=session.cluster.client.account),
         rate=rate,
         warmup_s=(step.warmup_s if step is not None else None) or settings.warmup_s,
         workers=settings.workers + settings.expect_workers,

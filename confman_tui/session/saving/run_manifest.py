@@ -41,6 +41,7 @@ def manifest_for(
         request_timeout_s=settings.request_timeout_s,
         poll_timeout_s=settings.poll_timeout_s,
         watch=Watch(poll_s=settings.poll_s, alert_s=settings.poll_alert_s, probe_s=settings.probe_s),
+        protocol=cluster.found.access.protocol,
         versions=here.versions,
         machine=here.machine,
         cluster=Cluster(
@@ -66,6 +67,7 @@ def planned(plan: RunPlan, entries_before: int) -> dict[str, Any]:
     return {
         "of_scenario": plan.scenario,
         "workload": plan.workload.description,
+        "protocol": plan.access.protocol,
         "users": plan.users,
         "rate": plan.rate,
         "duration_s": plan.duration_s,

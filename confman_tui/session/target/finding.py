@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from functools import partial
+from ssl import SSLContext
 
 from confman_tui.clients.addresses import check_resolves, default_nodes, parse_node, parse_nodes
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.clients.detection import Found, find_system
+from confman_tui.clients.protocols import Served, etcd_protocols
 from confman_tui.clients.tls import TlsOptions, context_for, make_context
 from confman_tui.cluster.discovery import TIMEOUT_S, read_membership
 from confman_tui.cluster.membership import Membership
@@ -17,8 +19,9 @@ from confman_tui.session.target.connect_errors import refuse_unusable
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.values.numbers import size_words
-from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, SYSTEMS
-from confman_tui.systems.interface import Access, Account, System
+from confman_tui.settings.workload import Workload
+from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, ETCD, SYSTEMS
+from confman_tui.systems.interface import GRPC, HTTP, Access, Account, System
 from confman_tui.systems.members import ListsMembers
 
 
@@ -32,9 +35,15 @@ class ClusterFound:
     version: str = ""
     """Of the nodes' program; empty where it is not known."""
     assumed: bool = False
-    """Whether no node has answered yet, so that they may be another system."""
+    """Whether no node has answered yet, so that they may be another system or need another protocol."""
     membership: Membership | None = None
     """With ``nodes`` as its endpoints; None if the system does not list its members."""
+    offers_grpc: bool = False
+    """Whether workloads that prefer gRPC get it, whatever ``access`` says."""
+
+    def access_for(self, workload: Workload) -> Access:
+        """How the users of a workload reach the nodes."""
+        return replace(self.access, protocol=GRPC) if workload.prefers_grpc and self.offers_grpc else self.access
 
     @property
     def title(self) -> str:
@@ -80,6 +89,38 @@ async def _with_members(found: ClusterFound, settings: Settings) -> ClusterFound
     return replace(found, nodes=membership.endpoints, membership=membership, access=access)
 
 
+async def _identify(
+    settings: Settings, nodes: tuple[str, ...], tls: SSLContext, known: System | None, *, demo: bool
+) -> tuple[Found | None, Served]:
+    """The system, None if no node responds; and for etcd, its protocols."""
+    found, failure, served = None, None, Served()
+    try:
+        among = (known,) if known else SYSTEMS.values()
+        found = Found(known) if known is CONFMAN else await find_system(nodes, tls, among)
+    except ClusterError as error:
+        failure = error
+    if settings.protocol != HTTP and (found.system if found else known) in (ETCD, None):
+        served = await etcd_protocols(nodes, tls)
+        if served.version is not None:
+            return Found(ETCD, served.version), served
+    if failure is not None or (found is None and not demo):
+        await refuse_unusable(settings, nodes, known)
+    if failure is not None:
+        raise failure
+    return found, served
+
+
+def _protocol(settings: Settings, system: System, served: Served) -> str:
+    """The protocol of polls, seeding and verification, and of workloads without a preference."""
+    if settings.protocol != GRPC:
+        return GRPC if HTTP in served.lacking else HTTP
+    if system is not ETCD:
+        raise UsageError(f"--protocol grpc is for etcd; {system.facts.title} takes http or auto")
+    if GRPC in served.lacking:
+        raise ClusterError(f"{served.lacking[GRPC]} serves etcd's JSON gateway but not gRPC: use --protocol http")
+    return GRPC
+
+
 async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> ClusterFound:
     """The nodes, and what they are.
 
@@ -98,15 +139,8 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
             await event_loop.in_daemon_thread(partial(check_resolves, node))
     known = SYSTEMS.get(settings.system, CONFMAN if demo else None)
     tls = context_for(nodes, TlsOptions.of(settings))
-    try:
-        among = (known,) if known else SYSTEMS.values()
-        found = Found(known) if known is CONFMAN else await find_system(nodes, tls, among)
-    except ClusterError:
-        await refuse_unusable(settings, nodes, known)
-        raise
-    if found is None and not demo:
-        await refuse_unusable(settings, nodes, known)
-    system = found.system if found is not None else known or CONFMAN
+    found, served = await _identify(settings, nodes, tls, known, demo=bool(demo))
+    system = found.system if found is not None else known or (ETCD if settings.protocol == GRPC else CONFMAN)
     facts = system.facts
     if settings.user and facts.takes_key:
         raise UsageError(f"--user is for systems with users; these nodes are {facts.title}, which takes an API key")
@@ -119,6 +153,12 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
         raise UsageError(
             f"--payload: {size_words(largest)} is too large; {facts.title} takes {size_words(facts.largest_value)}"
         )
-    access = Access(facts.name, Account.of(settings.user, settings.password), settings.consistency or "")
-    cluster = ClusterFound(nodes, access, found.version if found is not None else "", found is None and known is None)
+    account = Account.of(settings.user, settings.password)
+    cluster = ClusterFound(
+        nodes,
+        Access(facts.name, account, settings.consistency or "", _protocol(settings, system, served)),
+        found.version if found is not None else "",
+        assumed=found is None and known in (None, ETCD) and not demo,
+        offers_grpc=system is ETCD and settings.protocol != HTTP and GRPC not in served.lacking,
+    )
     return await _with_members(cluster, settings)

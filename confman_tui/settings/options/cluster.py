@@ -10,6 +10,7 @@ from pathlib import Path
 from confman_tui.settings import values
 from confman_tui.settings.setting import DEMO, MAKES_LOAD, NEEDS_CLUSTER, POLLS, WATCHES, WORKER, setting
 from confman_tui.systems import SYSTEMS
+from confman_tui.systems.interface import GRPC, HTTP
 
 AUTO = "auto"
 """In place of a system: the nodes are asked."""
@@ -54,6 +55,14 @@ class ClusterOptions:
         NEEDS_CLUSTER | {DEMO},
         f"the cluster's system: {', '.join(SYSTEMS)}, or auto to detect it",
         values.choice((AUTO, *SYSTEMS)),
+        AUTO,
+    )
+    protocol: str = _option(
+        "--protocol PROTOCOL",
+        NEEDS_CLUSTER,
+        "etcd: http (its JSON gateway), grpc, or auto: the gateway for the read, write and mixed scenarios, gRPC for "
+        "other workloads and where the gateway does not work",
+        values.choice((AUTO, HTTP, GRPC)),
         AUTO,
     )
     user: str | None = _option(

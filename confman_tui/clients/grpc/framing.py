@@ -1,0 +1,350 @@
+"""The client side of gRPC over HTTP/2 (RFC 9113), with one call at a time. No I/O, and nothing is ever resent.
+
+General HTTP/2 libraries cost more CPU time per call than etcd's JSON gateway saves. This one needs no stream table, and
+turns HPACK's dynamic table off in both directions, so that header blocks repeat and are coded only once.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from functools import lru_cache
+from struct import Struct
+from typing import Final, NamedTuple
+from urllib.parse import unquote
+
+import hpack
+
+from confman_tui.clients.grpc.errors import InterruptedCallError, MalformedError, NotProcessedError, TooLargeError
+
+PREFIX: Final = Struct(">BI")
+"""Before each message: whether it is compressed, and its length."""
+MAX_HEADER_BYTES: Final = 32 * 1024
+MAX_CONTROL_FRAMES: Final = 10_000
+"""Limit of frames in a row that bring a call no further."""
+LAST_STREAM_ID: Final = 2**31 - 1
+RECEIVE_WINDOW: Final = 2**30
+"""So large that only TCP slows a server down."""
+
+_DATA, _HEADERS, _PRIORITY, _RST_STREAM, _SETTINGS, _PUSH_PROMISE, _PING, _GOAWAY, _WINDOW_UPDATE, _CONTINUATION = (
+    range(10)
+)
+_END_STREAM, _ACK, _END_HEADERS, _PADDED, _HAS_PRIORITY = 0x1, 0x1, 0x4, 0x8, 0x20
+_HEADER_TABLE_SIZE, _ENABLE_PUSH, _INITIAL_WINDOW_SIZE, _MAX_FRAME_SIZE = 1, 2, 4, 5
+_REFUSED_STREAM: Final = 7
+_DEFAULT_WINDOW, _DEFAULT_FRAME_BYTES, _31_BITS = 65_535, 16_384, 2**31 - 1
+_FIXED_LENGTHS: Final = {_PRIORITY: 5, _RST_STREAM: 4, _PING: 8, _WINDOW_UPDATE: 4}
+_FRAME: Final = Struct(">IBI")
+"""24 bits of length with 8 of type, flags, stream."""
+_SETTING: Final = Struct(">HI")
+
+_BANDWIDTH_PING: Final = bytes((2, 4, 16, 16, 9, 14, 7, 7))
+_CALLS_PER_BANDWIDTH_PING: Final = 32
+"""grpc-go pings after each request to estimate the bandwidth, unless a ping is outstanding. Clients that multiplex
+share that cost among many calls; here the acknowledgement is held back instead. Other pings are answered at once."""
+
+
+class Status(NamedTuple):
+    """How the server ended a call."""
+
+    code: int
+    """gRPC's; 0 is success."""
+    message: str = ""
+    http_status: int = 200
+    """Anything else comes from a proxy, or from a server without gRPC."""
+
+
+_OK: Final = Status(0)
+_UNKNOWN: Final = 2
+
+
+def request_headers(secure: bool, authority: str, path: str, metadata: Iterable[tuple[str, str]] = ()) -> bytes:
+    """The header block of a call, valid on any connection. hpack's encoder is avoided since it logs the token."""
+    fields = (
+        *((":method", "POST"), (":scheme", "https" if secure else "http"), (":path", path), (":authority", authority)),
+        *(("content-type", "application/grpc"), ("te", "trailers"), *metadata),
+    )
+    # table size 0, then literals that are never indexed (RFC 7541, 6.3 and 6.2.3)
+    block = b"\x20" + b"".join(b"\x10" + _literal(name) + _literal(value) for name, value in fields)
+    if len(block) > _DEFAULT_FRAME_BYTES:
+        raise ValueError("more than 16 KB of request headers")
+    return block
+
+
+def _literal(text: str) -> bytes:
+    data = text.encode("ascii")
+    length, rest = bytearray((min(len(data), 127),)), len(data) - 127
+    while rest >= 128:
+        length.append(rest & 127 | 128)
+        rest >>= 7
+    if rest >= 0:
+        length.append(rest)
+    return bytes(length) + data
+
+
+class _Headers(NamedTuple):
+    fields: Mapping[bytes, bytes]
+    http_status: int | None
+    is_grpc: bool
+    status: Status | None
+
+
+@lru_cache(maxsize=64)
+def _decode_headers(block: bytes) -> _Headers:
+    decoder = hpack.Decoder(MAX_HEADER_BYTES)
+    decoder.header_table_size = decoder.max_allowed_table_size = 0
+    try:
+        fields = {bytes(name): bytes(value) for name, value in decoder.decode(block, raw=True)}
+    except (hpack.HPACKError, ValueError):
+        raise MalformedError("headers that can't be decoded") from None
+    http_status, code = _number(fields.pop(b":status", None)), _number(fields.get(b"grpc-status"))
+    status = None if code is None else Status(code, unquote(fields.get(b"grpc-message", b"")))
+    return _Headers(fields, http_status, fields.get(b"content-type", b"").startswith(b"application/grpc"), status)
+
+
+def _number(text: bytes | None) -> int | None:
+    if text is not None and not (text.isdigit() and len(text) <= 3):
+        raise MalformedError("a status that is not a number")
+    return None if text is None else int(text)
+
+
+def _frame(kind: int, flags: int, stream: int, payload: bytes | memoryview = b"") -> bytes:
+    return _FRAME.pack(len(payload) << 8 | kind, flags, stream) + payload
+
+
+def _unpadded(payload: bytes) -> bytes:
+    if not payload or payload[0] >= len(payload):
+        raise MalformedError("more padding than payload")
+    return payload[1 : len(payload) - payload[0]]
+
+
+class Channel:
+    """The state of one connection. Its methods return the bytes to send; after a `GrpcError` it must be closed.
+
+    Send `preface`, and `receive` until it is `ready`. For each call: `start`, then `receive` until there is a `status`.
+    """
+
+    def __init__(self, limit: int) -> None:
+        """``limit``: the most response bytes that it holds."""
+        self.ready = False
+        """Whether the server's settings have arrived. Before that, no request has left."""
+        self.status: Status | None = _OK
+        """Of the latest call; None while it is in progress."""
+        self.headers: Mapping[bytes, bytes] = {}
+        self.body = bytearray()
+        """Response messages that have not been taken, each behind its `PREFIX`."""
+        self._limit = limit
+        self._received = b""
+        """An incomplete frame."""
+        self._stream = -1
+        self._closing = False
+        self._unsent: bytes | memoryview = b""
+        self._initial_window = self._connection_window = self._stream_window = _DEFAULT_WINDOW
+        self._frame_bytes = _DEFAULT_FRAME_BYTES
+        self._consumed = self._stream_consumed = 0
+        """Of our receive windows."""
+        self._open_block: tuple[int, int, bytes] | None = None
+        """Flags, stream and bytes of a header block that is being continued."""
+        self._control_frames = 0
+        self._held_ack = b""
+
+    @staticmethod
+    def preface() -> bytes:
+        """The first bytes of a connection."""
+        settings = ((_HEADER_TABLE_SIZE, 0), (_ENABLE_PUSH, 0), (_INITIAL_WINDOW_SIZE, RECEIVE_WINDOW))
+        return (
+            b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+            + _frame(_SETTINGS, 0, 0, b"".join(_SETTING.pack(*setting) for setting in settings))
+            + _frame(_WINDOW_UPDATE, 0, 0, (RECEIVE_WINDOW - _DEFAULT_WINDOW).to_bytes(4))
+        )
+
+    @property
+    def reusable(self) -> bool:
+        """Whether a call can start."""
+        return self.ready and self.status is not None and not self._closing and self._stream < LAST_STREAM_ID
+
+    def start(self, headers: bytes, message: bytes) -> bytes:
+        """Begin a call with its `request_headers` and its only request message."""
+        if not self.reusable:
+            raise NotProcessedError("the connection takes no more calls")
+        stream = self._stream = self._stream + 2
+        self.status, self.headers = None, {}
+        self.body.clear()
+        self._stream_window, self._stream_consumed, self._control_frames = self._initial_window, 0, 0
+        out = _frame(_HEADERS, _END_HEADERS, stream, headers)
+        if stream % (2 * _CALLS_PER_BANDWIDTH_PING) == 1:
+            out, self._held_ack = self._held_ack + out, b""
+        data = PREFIX.pack(0, len(message)) + message
+        size = len(data)
+        if size <= self._frame_bytes and size <= self._connection_window and size <= self._stream_window:
+            self._connection_window -= size
+            self._stream_window -= size
+            return out + _frame(_DATA, _END_STREAM, stream, data)
+        self._unsent = memoryview(data)
+        out, self._held_ack = self._held_ack + out, b""  # the estimate lets the server widen its windows
+        return out + self._send_more()
+
+    def _send_more(self) -> bytes:
+        frames = []
+        while (size := min(len(self._unsent), self._frame_bytes, self._connection_window, self._stream_window)) > 0:
+            piece, self._unsent = self._unsent[:size], self._unsent[size:]
+            self._connection_window -= size
+            self._stream_window -= size
+            self._control_frames = 0
+            frames.append(_frame(_DATA, 0 if self._unsent else _END_STREAM, self._stream, piece))
+        return b"".join(frames)
+
+    def take_message(self) -> bytes | None:
+        """The next response message, if it is complete."""
+        body = self.body
+        if len(body) >= PREFIX.size:
+            compressed, size = PREFIX.unpack_from(body)
+            if compressed:
+                raise MalformedError("an unrequested compressed message")
+            end = PREFIX.size + size
+            if len(body) >= end:
+                message = bytes(body[PREFIX.size : end])
+                del body[:end]
+                return message
+        if body and self.status is not None and not self.status.code:
+            raise MalformedError("a truncated message")
+        return None
+
+    def receive(self, data: bytes) -> bytes:
+        """Process bytes from the server; empty ones mean that it closed the connection."""
+        if not data:
+            raise InterruptedCallError("connection closed")
+        data, at, out = self._received + data, 0, b""
+        size = len(data)
+        while size - at >= 9:
+            word, flags, stream = _FRAME.unpack_from(data, at)
+            length, kind = word >> 8, word & 255
+            if not self.ready and (kind != _SETTINGS or flags & _ACK):
+                raise MalformedError("not HTTP/2")
+            if length > _DEFAULT_FRAME_BYTES:
+                raise MalformedError("an oversized frame")
+            end = at + 9 + length
+            if end > size:
+                break
+            payload, at = data[at + 9 : end], end
+            stream &= _31_BITS
+            self._control_frames += 1
+            if self._open_block is not None:
+                self._on_continuation(kind, flags, stream, payload)
+            elif kind == _HEADERS:
+                payload = _unpadded(payload) if flags & _PADDED else payload
+                self._on_headers(flags, stream, payload[5:] if flags & _HAS_PRIORITY else payload)
+            elif kind == _DATA:
+                out += self._on_data(flags, stream, payload)
+            else:
+                out += self._on_control(kind, flags, stream, payload)
+        if self._control_frames > MAX_CONTROL_FRAMES:
+            raise TooLargeError("frames without end")
+        self._received = data[at:]
+        return out + self._send_more() if self._unsent else out
+
+    def _is_current(self, stream: int) -> bool:
+        """Whether a frame belongs to the call in progress, and not to one that has ended."""
+        if stream == self._stream:
+            return self.status is None
+        if stream > self._stream or not stream & 1:
+            raise MalformedError("a frame of a stream that was never opened")
+        return False
+
+    def _on_continuation(self, kind: int, flags: int, stream: int, payload: bytes) -> None:
+        assert self._open_block is not None
+        (first_flags, first_stream, block), self._open_block = self._open_block, None
+        if kind != _CONTINUATION or stream != first_stream:
+            raise MalformedError("an interrupted header block")
+        if len(block) + len(payload) > MAX_HEADER_BYTES:
+            raise TooLargeError(f"more than {MAX_HEADER_BYTES // 1024} KB of headers")
+        self._on_headers(first_flags | flags & _END_HEADERS, stream, block + payload)
+
+    def _on_headers(self, flags: int, stream: int, block: bytes) -> None:
+        if not flags & _END_HEADERS:
+            self._open_block = flags, stream, block
+            return
+        if not self._is_current(stream):
+            return
+        fields, http_status, is_grpc, status = _decode_headers(block)
+        if not self.headers:
+            if http_status is not None and http_status >= 300:
+                self.status, self._closing, self._unsent = Status(_UNKNOWN, "", http_status), True, b""
+                return
+            if http_status != 200 or not is_grpc:
+                raise MalformedError("a response that is not gRPC")
+            self.headers = fields
+        elif not flags & _END_STREAM:
+            raise MalformedError("trailers that do not end the call")
+        if flags & _END_STREAM:
+            if status is None:
+                raise InterruptedCallError("the call ended without a status")
+            if self._unsent:
+                if not status.code:
+                    raise MalformedError("success before the request was complete")
+                self._closing, self._unsent = True, b""
+            self.status = status
+
+    def _on_data(self, flags: int, stream: int, payload: bytes) -> bytes:
+        self._consumed += len(payload)
+        if self._is_current(stream):
+            if not self.headers:
+                raise MalformedError("data before the headers")
+            self._stream_consumed += len(payload)
+            if data := _unpadded(payload) if flags & _PADDED else payload:
+                self.body += data
+                self._control_frames = 0
+            if len(self.body) > self._limit:
+                raise TooLargeError(f"a response of more than {self._limit:,} bytes")
+            if flags & _END_STREAM:  # how etcd ends the watches on a TLS port when it shuts down
+                raise InterruptedCallError("the call ended without a status")
+        if self._consumed < RECEIVE_WINDOW // 2:
+            return b""
+        out = _frame(_WINDOW_UPDATE, 0, 0, self._consumed.to_bytes(4))
+        if self._stream_consumed:
+            out += _frame(_WINDOW_UPDATE, 0, self._stream, self._stream_consumed.to_bytes(4))
+        self._consumed = self._stream_consumed = 0
+        return out
+
+    def _on_control(self, kind: int, flags: int, stream: int, payload: bytes) -> bytes:
+        """Frames of unknown types are ignored, as the RFC demands."""
+        if len(payload) != _FIXED_LENGTHS.get(kind, len(payload)) or (kind == _GOAWAY and len(payload) < 8):
+            raise MalformedError("a frame of the wrong length")
+        if kind in (_PUSH_PROMISE, _CONTINUATION) or (stream and kind in (_SETTINGS, _PING, _GOAWAY)):
+            raise MalformedError("a frame out of place")
+        if kind == _WINDOW_UPDATE:
+            increment = int.from_bytes(payload) & _31_BITS
+            if not stream:
+                self._connection_window += increment
+            elif self._is_current(stream):
+                self._stream_window += increment
+        elif kind == _PING and not flags & _ACK:
+            ack = _frame(_PING, _ACK, 0, payload)
+            if payload != _BANDWIDTH_PING or self._held_ack or self._unsent:
+                return ack
+            self._held_ack = ack
+        elif kind == _SETTINGS and not flags & _ACK:
+            self._on_settings(payload)
+            return _frame(_SETTINGS, _ACK, 0)
+        elif kind == _RST_STREAM and self._is_current(stream):
+            code = int.from_bytes(payload)
+            if code == _REFUSED_STREAM and not self.headers:
+                raise NotProcessedError("stream refused")
+            raise InterruptedCallError("stream reset")
+        elif kind == _GOAWAY:
+            self._closing = True
+            if self.status is None and not self.headers and self._stream > int.from_bytes(payload[:4]) & _31_BITS:
+                raise NotProcessedError("the server is closing the connection")
+        return b""
+
+    def _on_settings(self, payload: bytes) -> None:
+        if len(payload) % _SETTING.size:
+            raise MalformedError("a frame of the wrong length")
+        for name, value in _SETTING.iter_unpack(payload):
+            if name == _INITIAL_WINDOW_SIZE:
+                self._stream_window += value - self._initial_window
+                self._initial_window = value
+            elif name == _MAX_FRAME_SIZE:
+                if not _DEFAULT_FRAME_BYTES <= value < 2**24:
+                    raise MalformedError("an impossible frame size")
+                self._frame_bytes = value
+        self.ready = True

@@ -1,0 +1,99 @@
+"""Does what etcd's JSON gateway does, on the client's side: a request becomes a call, its result a response. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from confman_tui.clients.grpc.errors import MalformedError
+from confman_tui.clients.grpc.framing import PREFIX, Channel, Status, request_headers
+from confman_tui.clients.grpc.messages import CODECS, to_json, whole_fields
+from confman_tui.systems.etcd_messages import METADATA, METHODS, PACKAGE
+
+_HTTP_STATUS: Final = {
+    1: 499,
+    3: 400,
+    4: 504,
+    5: 404,
+    6: 409,
+    7: 403,
+    8: 429,
+    9: 400,
+    10: 409,
+    11: 400,
+    12: 501,
+    14: 503,
+    16: 401,
+}
+"""By gRPC status code, as the gateway maps them; 500 for the others."""
+
+
+class Route:
+    """Translates the requests that have the same node, path and headers."""
+
+    def __init__(self, secure: bool, authority: str, path: str, headers: Iterable[tuple[str, str]]) -> None:
+        method = METHODS[path]
+        metadata = [(METADATA[name.lower()], value) for name, value in headers if name.lower() in METADATA]
+        self.headers = request_headers(secure, authority, f"/{PACKAGE}.{method.name}", metadata)
+        self.streaming = method.streaming
+        self.is_range = method.messages == "Range"
+        self.encode = CODECS[f"{method.messages}Request"].encode
+        self.decode = CODECS[f"{method.messages}Response"].decode
+
+    def response(self, channel: Channel) -> tuple[int, bytes]:
+        """HTTP status and body for a call that has ended. Raises MalformedError."""
+        status = channel.status
+        assert status is not None
+        if status.http_status != 200:
+            return status.http_status, b""
+        if status.code and not (self.streaming and channel.body):
+            return _HTTP_STATUS.get(status.code, 500), _error(status)
+        if self.streaming:
+            return 200, self.lines(channel)
+        message = channel.take_message()
+        if message is None or channel.body:
+            raise MalformedError("not exactly one response message")
+        return 200, to_json(self.decode(message))
+
+    def lines(self, channel: Channel) -> bytes:
+        """The new messages of a streaming call, and the error that ended it. Raises MalformedError."""
+        lines = [b'{"result":%b}\n' % to_json(self.decode(message)) for message in iter(channel.take_message, None)]
+        if channel.status is not None and channel.status.code:
+            lines.append(b'{"error":%b}\n' % _error(channel.status))
+        return b"".join(lines)
+
+
+def _error(status: Status) -> bytes:
+    return to_json({"code": status.code, "message": status.message})
+
+
+class LongRange:
+    """Translates a range response as it arrives: one page of large values can have hundreds of megabytes."""
+
+    def __init__(self, route: Route, channel: Channel) -> None:
+        self._decode = route.decode
+        self._compressed, self._left = PREFIX.unpack_from(channel.body)
+        del channel.body[: PREFIX.size]
+        self._others: dict[str, object] = {}
+        """The fields besides the list that have not been written."""
+        self._in_list = False
+
+    def more(self, channel: Channel) -> bytes:
+        """The next part of the JSON body, which ends with the call. Raises MalformedError."""
+        size = whole_fields(channel.body)
+        self._left -= size
+        fields = self._decode(bytes(channel.body[:size]))
+        del channel.body[:size]
+        items, part = fields.pop("kvs", None), b""
+        self._others |= fields
+        if items:
+            if self._in_list:
+                part = b"," + to_json(items)[1:-1]
+            else:
+                part = to_json({"header": self._others.pop("header", None), "kvs": items})[:-2]
+            self._in_list = True
+        if channel.status is None:
+            return part
+        if channel.status.code or self._compressed or self._left or channel.body or not self._in_list:
+            raise MalformedError("a truncated message")
+        return part + (b"]," if self._others else b"]") + to_json(self._others)[1:]

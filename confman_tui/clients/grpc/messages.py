@@ -1,0 +1,124 @@
+"""Converts etcd's messages between protobuf and the gateway's JSON, by `confman_tui.systems.etcd_messages`. No I/O.
+
+protobuf's own ``json_format`` does the same, but takes longer than all the rest of a request.
+"""
+
+from __future__ import annotations
+
+from binascii import a2b_base64
+from collections.abc import Callable, Sequence
+from typing import Any, Final
+
+import msgspec
+from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
+from google.protobuf.message import DecodeError
+
+from confman_tui.clients.grpc.errors import MalformedError
+from confman_tui.systems.etcd_messages import ENUMS, MESSAGES
+
+_Convert = Callable[[Any], Any]
+_Field = descriptor_pb2.FieldDescriptorProto
+_SCALARS: Final[dict[str, tuple[Any, _Convert, _Convert]]] = {
+    "int64": (_Field.TYPE_INT64, int, str),
+    "uint64": (_Field.TYPE_UINT64, int, str),
+    "bool": (_Field.TYPE_BOOL, bool, bool),
+    "string": (_Field.TYPE_STRING, str, str),
+    "bytes": (_Field.TYPE_BYTES, a2b_base64, bytes),  # msgspec writes bytes as base64
+}
+"""Each type, with its conversions from and to JSON."""
+_POOL: Final = descriptor_pool.DescriptorPool()
+to_json: Final = msgspec.json.encode
+
+
+class Codec:
+    """Converts one type of message."""
+
+    def __init__(self, name: str) -> None:
+        # proto2 sends every field that was set: a comparison with revision 0 must not be left out
+        file = descriptor_pb2.FileDescriptorProto(name=name, syntax="proto2")
+        message = file.message_type.add(name=name)
+        self._from_json: dict[str, _Convert] = {}
+        to_values: dict[str, _Convert] = {}
+        for number, key, declared in (row.split() for row in MESSAGES[name].split(",") if row):
+            kind = declared.removesuffix("[]")
+            field = message.field.add(name=key, number=int(number), label=_Field.LABEL_OPTIONAL)
+            if kind in MESSAGES:
+                field.type, field.type_name = _Field.TYPE_MESSAGE, f".{kind}"
+                file.dependency[:] = {*file.dependency, kind}
+                read: _Convert = CODECS[kind]._arguments
+                write: _Convert = CODECS[kind]._values
+            else:
+                field.type, read, write = _SCALARS.get(kind) or _enum(ENUMS[kind])
+            if kind != declared:
+                field.label, read, write = _Field.LABEL_REPEATED, _each(read), _each(write)
+            self._from_json[key], to_values[key] = read, write
+        descriptor = _POOL.AddSerializedFile(file.SerializeToString()).message_types_by_name[name]
+        self._class = message_factory.GetMessageClass(descriptor)
+        self._to_json = {field: (field.name, to_values[field.name]) for field in descriptor.fields}
+
+    def encode(self, body: bytes) -> bytes:
+        """The message for a JSON body. Raises KeyError for a field that the table lacks, instead of dropping it."""
+        return self._class(**self._arguments(msgspec.json.decode(body))).SerializeToString()
+
+    def decode(self, message: bytes) -> dict[str, Any]:
+        """A message's fields, for `to_json`. Raises MalformedError."""
+        try:
+            return self._values(self._class.FromString(message))
+        except (DecodeError, UnicodeError):
+            raise MalformedError("a message that can't be decoded") from None
+
+    def _arguments(self, values: dict[str, Any]) -> dict[str, Any]:
+        convert = self._from_json
+        for key, value in values.items():
+            values[key] = convert[key](value)
+        return values
+
+    def _values(self, message: Any) -> dict[str, Any]:
+        values, fields = {}, self._to_json
+        for field, value in message.ListFields():
+            key, convert = fields[field]
+            values[key] = convert(value)
+        return values
+
+
+def _enum(names: Sequence[str]) -> tuple[Any, _Convert, _Convert]:
+    return (
+        _Field.TYPE_INT32,
+        lambda name: name if isinstance(name, int) else names.index(name),
+        lambda number: names[number] if 0 <= number < len(names) else number,
+    )
+
+
+def _each(convert: _Convert) -> _Convert:
+    return lambda items: list(map(convert, items[:]))  # a slice of protobuf's list is faster than its iterator
+
+
+CODECS: Final[dict[str, Codec]] = {}
+for _name in MESSAGES:
+    CODECS[_name] = Codec(_name)
+
+
+def whole_fields(data: bytearray) -> int:
+    """How many of the first bytes of a message are complete fields, which can be decoded without the rest."""
+    end = 0
+    try:
+        while True:
+            tag, at = _varint(data, end)
+            if tag & 7 not in (0, 2):  # etcd has only integers and fields with a length
+                raise MalformedError("a message that can't be decoded")
+            value, at = _varint(data, at)
+            at += value if tag & 7 == 2 else 0
+            if at > len(data):
+                return end
+            end = at
+    except IndexError:
+        return end
+
+
+def _varint(data: bytearray, at: int) -> tuple[int, int]:
+    value = 0
+    for place in range(10):
+        value |= (data[at + place] & 127) << 7 * place
+        if data[at + place] < 128:
+            return value, at + place + 1
+    raise MalformedError("a message that can't be decoded")

@@ -1,0 +1,169 @@
+"""An httpx transport that sends the gateway's requests over gRPC, for everything that runs on asyncio."""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+from collections.abc import AsyncIterator, Callable, Iterator
+from contextlib import contextmanager
+from functools import lru_cache
+from typing import Final, cast
+
+import httpx
+
+from confman_tui.clients.bounds import KEPT_LIST_BYTES, MB
+from confman_tui.clients.grpc.errors import GrpcError, InterruptedCallError
+from confman_tui.clients.grpc.framing import Channel
+from confman_tui.clients.grpc.gateway import LongRange, Route
+from confman_tui.clients.light_transport import LightTransport, Origin, origin_of
+from confman_tui.clients.tls import http2_context
+
+LONG_BYTES: Final = MB
+"""Beyond this, a range response is passed on as it arrives, and no more is read than the caller takes."""
+
+
+class _Connection(asyncio.Protocol):
+    """One connection, with one call at a time."""
+
+    _transport: asyncio.Transport
+
+    def __init__(self) -> None:
+        self.channel = Channel(KEPT_LIST_BYTES)
+        self.failure: Exception | None = None
+        self._changed = asyncio.Event()
+        self._paused = False
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._transport = cast(asyncio.Transport, transport)
+        self.send(self.channel.preface())
+
+    def data_received(self, data: bytes) -> None:
+        if self.failure is not None:
+            return
+        try:
+            self.send(self.channel.receive(data))
+        except GrpcError as error:
+            self.close(error)
+            return
+        self._changed.set()
+        if len(self.channel.body) > LONG_BYTES and self.channel.status is None and not self._paused:
+            self._paused = True
+            self._transport.pause_reading()
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self.failure = self.failure or exc or InterruptedCallError("connection closed")
+        self._changed.set()
+
+    def send(self, data: bytes) -> None:
+        if data and not self._transport.is_closing():
+            self._transport.write(data)
+
+    async def progress(self) -> None:
+        """Wait until something has arrived since the last call. A failure is raised only after what preceded it."""
+        if not self._changed.is_set():
+            if self.failure is not None:
+                raise self.failure
+            if self._paused and not self._transport.is_closing():
+                self._paused = False
+                self._transport.resume_reading()
+            await self._changed.wait()
+        self._changed.clear()
+
+    def close(self, error: Exception | None = None) -> None:
+        self.connection_lost(error)
+        self._transport.abort()
+
+
+@contextmanager
+def _httpx_errors() -> Iterator[None]:
+    """Raise what the other transports do, for `confman_tui.clients.http_failures`."""
+    try:
+        yield
+    except (InterruptedCallError, OSError) as error:
+        raise httpx.ReadError(str(error)) from error
+    except GrpcError as error:
+        raise httpx.RemoteProtocolError(str(error)) from error
+
+
+class _Body(httpx.AsyncByteStream):
+    """The response to a call that is still in progress."""
+
+    def __init__(self, connection: _Connection, more: Callable[[Channel], bytes], release: Callable[[], None]) -> None:
+        self._connection, self._more, self._release = connection, more, release
+
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        channel = self._connection.channel
+        with _httpx_errors():
+            while True:
+                ended = channel.status is not None
+                if part := self._more(channel):
+                    yield part
+                if ended:
+                    return
+                await self._connection.progress()
+
+    async def aclose(self) -> None:
+        self._release()
+
+
+class GrpcTransport(LightTransport):
+    """Paths outside etcd's API, such as ``/metrics``, still go over HTTP/1.1."""
+
+    def __init__(self, tls: ssl.SSLContext) -> None:
+        super().__init__(tls)
+        self._http2_tls = http2_context(tls)
+        self._channels: dict[Origin, list[_Connection]] = {}
+        """Idle connections."""
+        self._route = lru_cache(maxsize=128)(Route)
+
+    async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
+        """Raises as `LightTransport` does."""
+        url = request.url
+        if not url.path.startswith("/v3/"):
+            return await super().handle_async_request(request)
+        headers = tuple(field for field in request.headers.multi_items() if field[0] != "content-length")
+        route = self._route(url.scheme == "https", url.netloc.decode(), url.path, headers)
+        message, origin = route.encode(request.content), origin_of(url)
+        connection = self._take(origin) or await self._connect(request, _Connection, self._http2_tls)
+        try:
+            with _httpx_errors():
+                return await self._call(origin, connection, route, message)
+        except BaseException:
+            connection.close()
+            raise
+
+    async def _call(self, origin: Origin, connection: _Connection, route: Route, message: bytes) -> httpx.Response:
+        channel = connection.channel
+        while not channel.ready:
+            await connection.progress()
+        connection.send(channel.start(route.headers, message))
+        while channel.status is None:
+            if (route.streaming and channel.body) or (route.is_range and len(channel.body) > LONG_BYTES):
+                more = route.lines if route.streaming else LongRange(route, channel).more
+                return httpx.Response(200, stream=_Body(connection, more, lambda: self._release(origin, connection)))
+            await connection.progress()
+        status, body = route.response(channel)
+        self._release(origin, connection)
+        return httpx.Response(status, stream=httpx.ByteStream(body))
+
+    def _take(self, origin: Origin) -> _Connection | None:
+        idle = self._channels.setdefault(origin, [])
+        while idle:
+            connection = idle.pop()
+            if connection.failure is None and connection.channel.reusable:
+                return connection
+            connection.close()
+        return None
+
+    def _release(self, origin: Origin, connection: _Connection) -> None:
+        if connection.channel.reusable and origin in self._channels:
+            self._channels[origin].append(connection)
+        else:
+            connection.close()
+
+    async def aclose(self) -> None:
+        """Close the idle connections now, and the others when their calls end."""
+        await super().aclose()
+        while self._channels:
+            for connection in self._channels.popitem()[1]:
+                connection.close()

@@ -1,0 +1,92 @@
+"""Finds out whether etcd endpoints serve the JSON gateway, gRPC or both. No password or token is sent."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import ssl
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+
+from confman_tui.clients.api import UnreachableError
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.detection import WITHIN_S
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.core.errors import ClusterError
+from confman_tui.systems import ETCD
+from confman_tui.systems.interface import GRPC, HTTP, Access, Request, StatusError
+
+_STRAGGLERS_S = 0.3
+"""How long the other endpoints may take after the first: a paused member must not delay the start."""
+_TOO_OLD = re.compile(r"3\.[0-3]\.")
+
+
+@dataclass(slots=True)
+class Served:
+    """What the endpoints that responded as etcd can do."""
+
+    version: str | None = None
+    """None: no endpoint did. Empty: they tell it only after a login."""
+    lacking: dict[str, str] = field(default_factory=dict)
+    """By protocol, an endpoint that serves only the other one."""
+
+
+class _NotServedError(Exception):
+    """The endpoint is up, but this protocol does not work there."""
+
+
+async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> Served:
+    """Request each endpoint's status over both protocols."""
+    served = Served()
+    pending = {asyncio.create_task(_examine(node, tls, served)) for node in nodes}
+    try:
+        while pending and served.version is None:
+            _, pending = await asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED)
+        if pending:
+            await asyncio.wait(pending, timeout=_STRAGGLERS_S)
+    finally:
+        for task in pending:
+            task.cancel()
+        await asyncio.gather(*pending, return_exceptions=True)
+    return served
+
+
+async def _examine(node: str, tls: ssl.SSLContext | None, served: Served) -> None:
+    async with _client(HTTP, tls) as http, _client(GRPC, tls) as grpc:
+        version, lacking = None, {}
+        for protocol, client in ((HTTP, http), (GRPC, grpc)):
+            try:
+                version = await _version(client, node)
+            except _NotServedError:
+                lacking[protocol] = node
+            except UnreachableError:
+                break
+        if version is not None and not (HTTP in lacking and (_TOO_OLD.match(version) or await _is_peer(http, node))):
+            served.version = served.version or version
+            served.lacking |= lacking
+
+
+def _client(protocol: str, tls: ssl.SSLContext | None) -> ConfmanClient:
+    return ConfmanClient("", tls=tls, timeout_s=WITHIN_S, light=True, access=Access(ETCD.facts.name, protocol=protocol))
+
+
+async def _version(client: ConfmanClient, node: str) -> str:
+    try:
+        answer = await client.invoke(node, ETCD.status_request)
+        return ETCD.status(answer.status, answer.body).version
+    except StatusError as error:
+        # with authentication on, the gateway refuses every client certificate that has a common name
+        if not error.foreign and b"CommonName" not in answer.body:
+            return ""
+    except ClusterError as error:
+        if isinstance(error, UnreachableError) and error.kind is not PollKind.RESET:
+            raise
+    raise _NotServedError
+
+
+async def _is_peer(client: ConfmanClient, node: str) -> bool:
+    """Whether it is the port for Raft traffic, which serves gRPC too but must not get load."""
+    with suppress(ClusterError):
+        return (await client.invoke(node, Request("GET", "/raft/probing"))).status == 200
+    return False
