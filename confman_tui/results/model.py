@@ -395,6 +395,7 @@ class DrillEnded:
     client_stall_s: float | None = None
     stalled_users: int = 0
     """Of its whole load, also between the rounds."""
+    protocol: str = "http"
 
     @property
     def stall(self) -> ClientStall | None:

@@ -31,6 +31,7 @@ ALL: dict[str, tuple[list[str], list[str]]] = {
     "demo_cluster": ([], []),
     "streams": ([], ["--count", "3", "--seconds", "1"]),
     "workload_scaling": ([], ["--keys", "500"]),
+    "protocols": ([], ["--repeat", "1", "--seconds", "2"]),
     "seeding": ([], ["--entries", "1000"]),
     "run_store": ([], ["--runs", "200", "--seconds", "5"]),
 }

@@ -65,6 +65,7 @@ def drill_document(
         "tier": tier,
         "rounds": [_round_document(round_) for round_ in ended.rounds],
         "rolling_restart": _rolling_document(ended) if ended.rolling else None,
+        "protocol": ended.protocol,
         "requests": ended.requests,
         "failures": ended.failures,
         "client_stall_s": ended.client_stall_s,
@@ -135,6 +136,7 @@ def read_drill(path: Path) -> DrillEnded:
             "verdict": document["verdict"],
             "client_stall_s": document.get("client_stall_s"),
             "stalled_users": document.get("stalled_users", 0),
+            "protocol": document.get("protocol", "http"),
             "reasons": [
                 {"code": one["exit_code"], "text": one["text"], "word": one.get("word", "")}
                 for one in document["reasons"]

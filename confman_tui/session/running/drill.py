@@ -267,6 +267,7 @@ def with_load(ended: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
         failures=load.outcome.failures,
         thresholds=load.thresholds,
         client_stall_s=load.outcome.client_stall_s,
+        protocol=load.protocol,
         stalled_users=load.outcome.stalled_users,
         findings=(*ended.findings, *load.findings),
         reads_verdict=load.reads_verdict,
