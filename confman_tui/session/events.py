@@ -381,8 +381,6 @@ class NoticeGiven:
     """The node (base URL) that has ended by itself, if that is what it is about; else empty."""
     word: str = ""
     """Why that node has ended, in a few words."""
-    parting: bool = False
-    """Whether it must still be on the terminal after the TUI has closed."""
 
 
 Event = (

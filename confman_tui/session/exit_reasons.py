@@ -20,8 +20,6 @@ class ExitReasons:
     def __init__(self) -> None:
         self._reasons: dict[ExitReason, bool] = {}
         """Each reason once, and whether it was already printed."""
-        self.parting: list[str] = []
-        """Warnings to print after the TUI has closed."""
         self._repeated: list[ExitReason] = []
         """The reasons of the repeated runs in progress, whose verdict the next of them replaces."""
 
@@ -65,8 +63,6 @@ class ExitReasons:
                 self._note(ExitReason(one.code, one.text) for one in event.reasons if one.code not in _ON_THEIR_OWN)
             case NoticeGiven(calls_for=code) if code:
                 self._note([ExitReason(code, event.text)])
-            case NoticeGiven(parting=True):
-                self.parting.append(event.text)
             case _:
                 pass
 

@@ -51,6 +51,6 @@ def decide(state: UiState, of_session: ExitReasons) -> int:
     """The program's exit code, with a line on stderr for each reason. The session's own notes count as well, since a
     screen that was left at once has not seen its last events."""
     state.exit_reasons.join(of_session)
-    for line in (*of_session.parting, *state.exit_reasons.lines()):
+    for line in state.exit_reasons.lines():
         sys.stderr.write(f"confman-tui: {clean(line, 2500)}\n")
     return state.exit_code

@@ -74,7 +74,7 @@ class ServiceEvidence:
         for polls in self._polled.values():
             led = max((at for at, leads in polls if leads and at <= until), default=until)
             after = [at for at, _ in polls if led < at <= until]
-            if len(after) > 1 and after[0] >= since - _POLLS_APART_S and until - after[0] > _POLLS_APART_S:
+            if len(after) > 1 and after[0] >= since - _POLLS_APART_S and until - after[0] > _PROMPT_S:
                 found.append(after[0])
         return min(found, default=None)
 

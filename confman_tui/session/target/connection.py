@@ -394,7 +394,7 @@ class Connection:
         self.incidents.injector.resume_all()
         if self._users_nodes is not None:
             for down in self.incidents.tracker.left_down():
-                self._emit(NoticeGiven(Level.WARNING, down.text, self._clock(), calls_for=down.code, parting=True))
+                self._emit(NoticeGiven(Level.WARNING, down.text, self._clock(), calls_for=down.code))
             # while the nodes are still polled, which shows what a command did
             for left in await asyncio.to_thread(self._users_nodes.close):
                 self._emit(NoticeGiven(Level.ERROR, left.sentence, self._clock(), calls_for=EXIT_UNAVAILABLE))
