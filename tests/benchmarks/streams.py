@@ -24,7 +24,7 @@ def cost(kind: str, count: int, flags: list[str]) -> tuple[float, float, float]:
     began = time.monotonic()
     with tempfile.TemporaryDirectory() as folder:
         counts = {"watchers": 0, "leases": 0, kind: count}
-        with running([*flags, *workload(Path(folder), **counts)], Path(folder)) as program:
+        with running([*flags, *workload(Path(folder), **counts, more='lease_ttl = "30s"')], Path(folder)) as program:
             while program.process.poll() is None:
                 with suppress(psutil.Error):
                     main = psutil.Process(program.process.pid)

@@ -43,7 +43,7 @@ async def perform(client: ConfmanClient, node: str, call: Call[_T], limit: int =
     try:
         request = next(call)
         while True:
-            answer = await client.invoke(node, request, limit)
+            answer = await client.invoke(node, request, limit, bulk=True)
             try:
                 request = call.send(Response(answer.status, answer.body))
             except MALFORMED:

@@ -13,8 +13,8 @@ from confman_tui.systems.streams.interface import GrantedLease, LeaseState
 from confman_tui.workloads.streams import lease_registry
 from confman_tui.workloads.streams.calls import RETRY_S, Caller, rest
 
-MAX_RENEWALS_PER_S = 600
-"""What one process sustains with room to catch up after an election."""
+MAX_RENEWALS_PER_S = 300
+"""All come from one process, which needs room to catch up after an election."""
 RENEWALS_PER_TTL = 3
 """The least, as in etcd's own client."""
 _USUAL_RENEWALS_PER_S = 100

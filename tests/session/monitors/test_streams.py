@@ -32,7 +32,7 @@ def test_each_user_has_one_with_the_systems_ttl():
         ("consul", "watch-10u", {"users": 65}, "at most 64"),
         ("consul", "lease-10u", {"lease_ttl_s": 5}, "from 10"),
         ("etcd", "lease-10u", {"lease_ttl_s": 2.5}, "whole seconds"),
-        ("etcd", "write-10u", {"leases": 10_000}, "at least 50 s"),
+        ("etcd", "write-10u", {"leases": 10_000}, "at least 100 s"),
     ],
 )
 def test_what_is_impossible_is_refused_by_name(system, name, changes, message):

@@ -1,0 +1,185 @@
+"""Watches and leases on real etcd."""
+
+import asyncio
+import json
+import re
+import signal
+from contextlib import aclosing
+
+import httpx
+import pytest
+
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.checks.watches import check_watches
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.core.clock import now
+from confman_tui.demo.etcd import EtcdCluster
+from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import Kind
+from confman_tui.history.streams import announcement
+from confman_tui.systems.interface import Access
+from confman_tui.workloads.streams.calls import Caller
+from confman_tui.workloads.streams.watchers import Watchers
+from tests.support.program import run
+from tests.support.streams import findings, running, workload
+from tests.support.waiting import until, wait_for
+
+pytestmark = pytest.mark.etcd
+DEMO = ["--demo", "--system", "etcd", "--demo-election-timeout", "300-600"]
+
+
+class Etcd(EtcdCluster):
+    @property
+    def flags(self):
+        return ["--system", "etcd", "--nodes", ",".join(self.urls)]
+
+    def post(self, path, **body):
+        try:
+            return httpx.post(f"{self.urls[0]}/v3/{path}", json=body, trust_env=False).raise_for_status().json()
+        except httpx.HTTPError:
+            return None
+
+    def contents(self):
+        """All keys and all leases. The linearizable read comes first, so that the member is up to date."""
+        keys = self.post("kv/range", key="AA==", range_end="AA==", keys_only=True).get("kvs", [])
+        return keys, {lease["ID"] for lease in self.post("lease/leases").get("leases", ())}
+
+    def expirations(self):
+        texts = [httpx.get(f"{url}/metrics", trust_env=False).text for url in self.urls]
+        return sum(int(re.search(r"^etcd_debugging_server_lease_expired_total (\d+)", text, re.M)[1]) for text in texts)
+
+
+@pytest.fixture(scope="module")
+def etcd():
+    """A cluster in which someone else holds lease 7."""
+    with Etcd() as cluster:
+        wait_for(lambda: cluster.post("kv/range", key="AA=="))
+        cluster.post("lease/grant", ID=7, TTL=3600)
+        yield cluster
+
+
+UNTOUCHED = ([], {"7"})
+
+
+@pytest.mark.parametrize(
+    ("protocol", "rounds"),
+    [("grpc", 1), ("http", 1), pytest.param("grpc", 20, marks=[pytest.mark.slow, pytest.mark.timeout(900)])],
+)
+def test_leader_kills_raise_no_alarm(tmp_path, protocol, rounds):
+    drill = ["drill", *DEMO, "--rounds", str(rounds), "--protocol", protocol, "--request-timeout", "1s"]
+    with running([*drill, *workload(tmp_path, 10, 10)], tmp_path) as program:
+        found = findings(program, within_s=100 + 30 * rounds)
+        (tmp_path / "both.toml").unlink()
+        program.assert_nothing_left()
+    assert (found["watches"]["status"], found["leases"]["status"]) == ("passed", "passed")
+    watches = found["watches"]["metrics"]
+    assert watches["resumed"] >= rounds
+    assert watches["events"] >= 10 * watches["writes"] > 100
+    assert len([name for name in watches if name.startswith("p99_ms@")]) == 3
+
+
+def test_a_revoked_lease_fails_the_run_and_its_offline_check(etcd, tmp_path):
+    flags = [*workload(tmp_path, more='lease_ttl = "60s"'), "--duration", "3", "--workers", "1", "--report", "html"]
+    with running(["--headless", *etcd.flags, *flags], tmp_path) as program:
+        program.wait_said("both started")
+        victim = max(etcd.contents()[1], key=int)
+        assert etcd.post("lease/revoke", ID=victim)
+        found = findings(program, 5)
+    assert found["leases"]["metrics"]["revoked_early"] == 1
+    assert found["watches"]["status"] == "passed"
+    assert etcd.contents() == UNTOUCHED
+    again = run(["check", "latest", "--json"], tmp_path)
+    assert again.returncode == 5, again.stderr
+    offline = {finding["check"]: finding for finding in json.loads(again.stdout)["findings"]}
+    assert all(found[check].items() <= offline[check].items() for check in ("leases", "watches"))
+    page = next(tmp_path.rglob("*.html")).read_text()
+    assert all(text in page for text in (f"{int(victim):x}", "Write-to-event latency", "Lease renewal latency"))
+
+
+@pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGKILL])
+def test_nothing_is_left_after_an_interruption_or_clean(etcd, tmp_path, ending):
+    flags = [*workload(tmp_path, more='lease_ttl = "10m"'), "--duration", "60"]
+    with running(["--headless", *etcd.flags, *flags], tmp_path) as program:
+        program.wait_said("both started")
+        assert len(etcd.contents()[1]) == 7
+        program.process.send_signal(ending)
+        assert program.wait_end() == (130 if ending == signal.SIGINT else -9)
+        wait_for(lambda: not program.family(), "its processes have ended")
+    if ending == signal.SIGKILL:
+        assert run(["clean", *etcd.flags, "--yes"], tmp_path).returncode == 0
+    assert etcd.contents() == UNTOUCHED
+
+
+def stream_process(program):
+    return next(child for child in program.family() if "confman_tui.observer.stream_process" in child.cmdline())
+
+
+def test_leases_that_were_not_renewed_are_no_violation(etcd, tmp_path):
+    flags = [*workload(tmp_path, more='lease_ttl = "2s"'), "--duration", "3"]
+    with running(["--headless", *etcd.flags, *flags], tmp_path) as program:
+        program.wait_said("both started")
+        stream_process(program).suspend()
+        wait_for(lambda: etcd.contents()[1] == {"7"}, "the leases have expired")
+        stream_process(program).resume()
+        leases = findings(program)["leases"]
+    assert (leases["status"], leases["metrics"]["expired"], leases["metrics"]["revoked_early"]) == ("warning", 6, 0)
+    assert etcd.contents() == UNTOUCHED
+
+
+def test_without_their_process_both_checks_are_inconclusive(etcd, tmp_path):
+    with running(["--headless", *etcd.flags, *workload(tmp_path), "--duration", "2"], tmp_path) as program:
+        program.wait_said("both started")
+        stream_process(program).kill()
+        found = findings(program, 11)
+    assert found["watches"]["status"] == found["leases"]["status"] == "inconclusive"
+    assert etcd.contents() == UNTOUCHED
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["grpc", "http"] * 4)
+def test_a_resumed_leader_is_blamed_exactly_when_it_revokes_leases(etcd, tmp_path, protocol):
+    """etcd 3.5.16 does that after some pauses; its own counter of expired leases tells which."""
+    before = etcd.expirations()
+    flags = ["--scenario", "lease-10u", "--faults", "pause leader @3s for 7s", "--allow-faults", "--protocol", protocol]
+    with running(["--headless", *etcd.flags, *flags], tmp_path) as program:
+        program.wait_end()
+        revoked = etcd.expirations() - before
+        leases = findings(program, 5 if revoked else 0)["leases"]
+    print(protocol, revoked, leases["summary"])
+    assert leases["metrics"]["revoked_early"] == revoked
+
+
+@pytest.mark.parametrize("tampering", ["missing", "duplicated", "compacted"])
+async def test_a_tampered_stream_is_caught(etcd, tampering):
+    operations, seen = [announcement(Kind.WATCH_OPEN, 1, now(), every_event=True)], []
+
+    def written():
+        return sorted(one.revision for one in operations if one.kind is Kind.WATCH_PUT and one.ok)
+
+    class Tampering(ConfmanClient):
+        async def follow(self, node, request):
+            async with aclosing(super().follow(node, request)) as lines:
+                async for line in lines:
+                    seen.append(line)
+                    if len(seen) == 4 and tampering == "compacted":
+                        await until(lambda enough=len(written()) + 5: len(written()) > enough)  # noqa: B008
+                        assert etcd.post("kv/compaction", revision=written()[-1], physical=True)
+                        return
+                    for _ in range(1 if len(seen) != 4 else 2 * (tampering == "duplicated")):
+                        yield line
+
+    async with Tampering("", access=Access("etcd")) as client:
+        watchers = Watchers(Caller(client, etcd.urls[:1], operations.append, now), client, "a/b", 1, "")
+        with pytest.raises(ExceptionGroup) as ended:  # noqa: PT012
+            async with asyncio.TaskGroup() as tasks:
+                await watchers.start(tasks)
+                await until(lambda: len(seen) > 8)
+                await watchers.finish()
+                raise EOFError  # ends the watch
+        assert [type(error) for error in ended.value.exceptions] == [EOFError]
+        await client.delete_entry(etcd.urls[0], "a", "b")
+    log = OperationLog()
+    log.extend(operations)
+    finding = check_watches(RunHistory(log))
+    assert finding.metrics[tampering] > 0
+    assert finding.status == ("warning" if tampering == "compacted" else "failed")
