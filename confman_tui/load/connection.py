@@ -17,7 +17,6 @@ import gevent
 import gevent.resolver.thread
 import gevent.threadpool  # both now: gevent would import them within the first request to a name
 from gevent.monkey import get_original
-from gevent.socket import wait
 from geventhttpclient.connectionpool import ConnectionPool
 
 CONNECTION_TIMEOUT_S = 1.0
@@ -122,9 +121,22 @@ class Connection:
             self.socket.settimeout(_time_left(deadline))
         else:
             # to try to read first, as gevent's sockets do, costs a system call and an exception more
-            wait(self._arrived, _time_left(deadline), TimeoutError("timed out"))
+            self._wait(_time_left(deadline))
         data: bytes = self.socket.recv(_RECEIVE_BYTES)
         return data
+
+    def _wait(self, seconds: float) -> None:
+        """Like `gevent.socket.wait`, without the timeout, waiter and exception that it makes for each call."""
+        hub, resume = gevent.get_hub(), gevent.getcurrent().switch
+        timer = hub.loop.timer(seconds, priority=-1)  # a response that is already there comes first
+        try:
+            timer.start(resume, False, update=True)
+            self._arrived.start(resume, True)
+            if not hub.switch():
+                raise TimeoutError("timed out")
+        finally:
+            self._arrived.stop()
+            timer.close()
 
     def close(self) -> None:
         """Close the socket, if there is one."""

@@ -142,7 +142,8 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
     of_payloads = kind is SeriesKind.PAYLOAD
     length = settings.duration_s or settings.step_s
     tier = session.cluster.dataset.tier.name
-    with SeriesKeeper(session, Series(kind, (scenario.name,), tier, length, wanted, ())) as keeper:
+    manifest = {"protocol": session.cluster.found.access_for(scenario.workload).protocol}
+    with SeriesKeeper(session, Series(kind, (scenario.name,), tier, length, wanted, ()), manifest) as keeper:
         for value, step in _steps(session, scenario).items():
             if session.stopping():
                 break
