@@ -25,23 +25,23 @@ EXIT_CRASH = 70
 EXIT_INTERRUPTED = 130
 
 EXIT_CODES = {
-    EXIT_OK: "done",
+    EXIT_OK: "passed, possibly with warnings",
     EXIT_NO_SUCCESS: "a scenario had no successful request, or no round of a drill could be checked",
-    EXIT_USAGE: "invalid usage or settings, or insufficient resources on this machine or in the cluster",
-    EXIT_NO_CLUSTER: "no cluster, no leader, or a refused API key; worker: no master",
+    EXIT_USAGE: "invalid usage or settings, or too few resources here or in the cluster",
+    EXIT_NO_CLUSTER: "no cluster, no leader, or rejected credentials; worker: no master",
     EXIT_UNAVAILABLE: "a node did not come back after a fault, or a drill exceeded --max-unavailable",
-    EXIT_LOST: "a write was lost, diverged or applied though rejected; a CAS, watch or lease violation",
+    EXIT_LOST: "a lost, diverged or phantom write; a CAS, watch or lease violation",
     EXIT_GENERATOR_BOUND: "--strict: the generator, not the cluster, was the limit of a run",
     EXIT_WORKERS: "a worker did not start, did not join or was lost: the results are invalid",
     EXIT_WORSE: "compare --fail-on worse: a metric is worse",
     EXIT_THRESHOLD: "a threshold (--threshold) failed, or there was no data to check it against",
     EXIT_UNEXPLAINED_READ: "--check-reads strict, check: the history is not linearizable",
-    EXIT_UNJUDGED: "inconclusive: writes could not be checked, or a fault was not injected or had no effect",
+    EXIT_UNJUDGED: "inconclusive: a check could not finish, or a fault did not take effect",
     EXIT_UNWRITTEN: "results could not be written",
     EXIT_LEFT: "benchmark data could not be removed from the cluster",
     EXIT_UNHEALTHY: "status: the cluster is degraded or unavailable; watch: an alarm blocked writes",
     EXIT_CRASH: "internal error",
-    EXIT_INTERRUPTED: "interrupted; results so far are saved, the data is cleaned",
+    EXIT_INTERRUPTED: "interrupted; results are saved and the benchmark data is removed",
 }
 """The meaning of each exit code in ``--help``."""
 

@@ -16,35 +16,49 @@ from confman_tui.settings.setting import (
     EXPORT,
     PROGRAM,
     RUNS,
+    STATUS,
     SUBCOMMANDS,
     SWEEP,
+    WATCH,
     WORDS,
     WORKER,
     Setting,
 )
 
-_OF_RUNS = {
-    "scenario": "only runs of that scenario, with its users (write-10u), or of drill (repeatable)",
-    "label": "only runs of that label",
-    "yes": "remove without asking",
+BY_COMMAND = {
+    CLEAN: {
+        "tier": "remove only this tier: small, large, xlarge or large-1mb (default: all)",
+        "yes": "remove the data; without this flag, only list it",
+    },
+    DRILL: {"scenario": "scenario to use as the load (default: write-10u)"},
+    CAPACITY: {
+        "scenario": "request mix to send (default: write-10u)",
+        "threshold": "such as 'write.p(99)<20ms' (default: p99 < 50 ms)",
+        "step": "length of a trial (default: 10s)",
+        "rate": "rate of the first trial (default: 100)",
+        "workload": "a TOML file, ycsb-a, ycsb-b or kubernetes",
+        "users": "concurrent requests (default: as the rate needs, up to 256)",
+        "warmup": "warm-up before each trial, at least 1s",
+        "repeat": "number of searches, for compare (default: 1)",
+    },
+    STATUS: {"poll-timeout": "health check timeout; a slower member counts as down (default: 1.5s)"},
+    WATCH: {
+        "json": "print events as JSON Lines instead of opening the TUI",
+        "headless": "print events as text instead of opening the TUI",
+        "threshold": "pass/fail criterion on elections, such as 'elections.count==0'; exit 9 if it fails (repeatable)",
+    },
+    WORKER: {"nodes": "endpoints that it may send to; it refuses a master that names others (default: the master's)"},
+    RUNS: {
+        "scenario": "only runs of this scenario, such as write-10u or drill (repeatable)",
+        "label": "only runs with this label",
+        "yes": "remove without asking",
+    },
+    EXPORT: {
+        "format": "asciicast (the default): a terminal recording in asciinema's format 3; history: JSON Lines",
+        "output": "file to write, or - for stdout (default: replay.cast in the run's directory; a history to stdout)",
+    },
 }
-"""Descriptions of settings that have another meaning for the command ``runs``."""
-_OF_EXPORT = {
-    "format": "asciicast (the default): a terminal recording in asciinema's format 3; history: JSON Lines",
-    "output": "file to write; -: stdout (default: replay.cast in the run's folder, a history to stdout)",
-}
-"""Likewise for ``export``."""
-_OF_CAPACITY = {
-    "scenario": "whose requests to send (default: write-10u)",
-    "threshold": "such as 'write.p(99)<20ms' (default: p99 < 50 ms)",
-    "step": "length of a trial (default: 10s)",
-    "rate": "rate of the first trial (default: 100)",
-    "workload": "a TOML file, ycsb-a, ycsb-b or kubernetes",
-    "users": "concurrent requests (default: as the rate needs, up to 256)",
-    "warmup": "unmeasured seconds before each trial, at least 1",
-    "repeat": "number of searches, for compare (default: 1)",
-}
-"""Likewise for ``capacity``."""
+"""Descriptions of settings whose meaning or default differs in a command."""
 _MOST_USED = {
     BENCH: (
         *(
@@ -69,18 +83,18 @@ _MOST_USED = {
 """The settings that ``--help`` shows for commands with many, in this order."""
 _BRIEFLY = {
     "nodes": "your cluster's endpoints",
-    "api-key": "its API key; safer in CONFMAN_BENCH_API_KEY",
+    "api-key": "API key or token; prefer CONFMAN_BENCH_API_KEY",
     "tier": "data to seed: small, large, xlarge or large-1mb",
     "scenario": "such as write-10u; all: the default scenarios",
     "users": "concurrent users; a list (1,10,50) runs a series",
     "duration": "length of a run, such as 30s or 2m",
     "payload": "size of a written value, such as 1KB",
-    "rate": "requests per second, sent on schedule",
+    "rate": "requests per second (open loop)",
     "faults": "such as 'kill leader @10s for 8s'",
     "threshold": "such as 'write.p(99)<50ms'; exit 9 if it fails",
-    "output-dir": "results folder (default: results)",
-    "json": "the summary as JSON on stdout",
-    "fault": "leader fault: kill (default), pause, isolate …",
+    "output-dir": "results directory (default: results)",
+    "workload": "a TOML file, ycsb-a, ycsb-b or kubernetes",
+    "fault": "kill (default), pause, rolling-restart …",
     "entries": "key counts, such as 100,1000,5000",
 }
 """Descriptions for it, where the usual one is longer than a line."""
@@ -100,9 +114,10 @@ def help_text(command: str, *, everything: bool = False) -> str:
         formatter.write_usage(PROGRAM, "[flags] [COMMAND]", prefix="usage: ")
         formatter.write(
             "\n"
-            "Benchmark a cluster of Confman, etcd or Consul, and watch its elections under load.\n"
-            "Without a command and without --headless it opens the TUI.\n\n"
-            f"First try: {PROGRAM} --demo\n"
+            "Benchmark an etcd, Consul or Confman cluster and watch its elections under load.\n"
+            "Without a command or --headless, it opens the TUI.\n\n"
+            f"Try it on a demo cluster:  {PROGRAM} --demo\n"
+            f"Check your own, read-only: {PROGRAM} status --nodes HOST:PORT\n"
         )
         general.append(("--help-keys", "list the key bindings and their names for the settings file, and exit"))
         general.append(("--help-thresholds", "show the syntax and metrics of thresholds, and exit"))
@@ -128,38 +143,28 @@ def _groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:
     """All flags of a command, under their headings."""
     shown = [setting for setting in SETTINGS if command in setting.commands]
     return [
-        (name, [_row(setting, command) for setting in settings])
+        (name, [flag_row(setting, command) for setting in settings])
         for name, settings in groupby(shown, key=lambda setting: setting.group)
     ]
 
 
 def _brief(setting: Setting, command: str) -> tuple[str, str]:
-    if command == CAPACITY and setting.name in _OF_CAPACITY:
-        return _row(setting, command)
-    return f"{setting.flag} {setting.metavar}".rstrip(), _BRIEFLY.get(setting.name, setting.help)
+    if setting.name in BY_COMMAND.get(command, {}) or setting.name not in _BRIEFLY:
+        return flag_row(setting, command)
+    return f"{setting.flag} {setting.metavar}".rstrip(), _BRIEFLY[setting.name]
 
 
-def _row(setting: Setting, command: str) -> tuple[str, str]:
+def flag_row(setting: Setting, command: str) -> tuple[str, str]:
     """A setting's flag, or its variable if it has none, and its description for this command."""
     text = setting.help
     if setting.env_only:
         return str(setting.env), text
-    if command == CLEAN and setting.name == "tier":
-        text += " that is removed (default: all)"
-    elif command == CLEAN and setting.name == "yes":
-        text = "remove the data; without this flag, only show what would be removed"
-    elif command == CAPACITY and setting.name in _OF_CAPACITY:
-        text = _OF_CAPACITY[setting.name]
-    elif command == RUNS and setting.name in _OF_RUNS:
-        text = _OF_RUNS[setting.name]
-    elif command == EXPORT and setting.name in _OF_EXPORT:
-        text = _OF_EXPORT[setting.name]
-    elif command == WORKER and setting.name == "nodes":
-        text = "the only nodes that it sends to, one to nine; a master that names others is refused (default: its own)"
+    if own := BY_COMMAND.get(command, {}).get(setting.name):
+        text = own
     elif setting.default is not None and not setting.switch and not setting.secret:
         text += f" (default: {setting.default})"
     short = f"{setting.short}, " if setting.short else ""
-    text += f"; also {setting.alias}" if setting.alias else ""
+    text += f"; alias {setting.alias}" if setting.alias else ""
     return f"{short}{setting.flag} {setting.metavar}".rstrip(), text
 
 
@@ -168,13 +173,14 @@ def _environment() -> str:
     variables = [(setting.env, setting.flag) for setting in SETTINGS if setting.env and not setting.env_only]
     width = max(len(name) for name, _ in variables)
     lines = ["", "environment variables (precedence: flags, environment, settings file):"]
-    lines += [f"  {name:<{width}}  as {flag}" for name, flag in variables]
+    lines += [f"  {name:<{width}}  {flag}" for name, flag in variables]
     lines += [
-        f"  {'NO_COLOR':<{width}}  no colours in the TUI",
+        f"  {'NO_COLOR':<{width}}  turns colours off",
         "",
-        "settings file: confman-tui/config.toml in $XDG_CONFIG_HOME (TOML: keys as the flags,",
-        "and a table [keys] for the key bindings, which --help-keys lists); --print-config says",
-        "where it is looked for",
+        "settings file (TOML with the flags' names as keys; --print-config shows its path):",
+        "  Linux  ~/.config/confman-tui/config.toml",
+        "  macOS  ~/Library/Application Support/confman-tui/config.toml",
+        "  $XDG_CONFIG_HOME/confman-tui/config.toml if that variable is set",
         "",
         "exit codes:",
     ]

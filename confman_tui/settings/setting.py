@@ -15,19 +15,19 @@ CHECK = "check"
 CAPACITY, STATUS, WATCH = "capacity", "status", "watch"
 """The commands: the benchmark itself (no word on the command line), and the subcommands."""
 SUBCOMMANDS = {
-    DEMO: "run the demo cluster alone, in the foreground, until ^C",
-    CLEAN: "remove what the benchmark left in a cluster",
-    DRILL: "fail the leader repeatedly under load, and measure each election",
+    DEMO: "run only the demo cluster, until ^C",
+    CLEAN: "remove leftover benchmark data from a cluster",
+    DRILL: "measure leader failover or a rolling restart under load",
     CAPACITY: "find the highest request rate that meets a latency threshold",
     SWEEP: "measure reads and writes at increasing key counts",
     STATUS: "print a cluster's health and members once; read-only",
     WATCH: "monitor a cluster's health and elections (read-only)",
     WORKER: "generate load for a benchmark on another machine",
-    RUNS: "list the saved runs; show, label, remove or prune them",
+    RUNS: "list, show, label or remove saved runs",
     COMPARE: "compare saved runs, or the runs of two labels",
-    REPORT: "make a report of saved runs",
+    REPORT: "write an HTML, Markdown or JUnit report of saved runs",
     REPLAY: "replay a saved run in the TUI",
-    EXPORT: "export a saved run as a terminal recording, or its history",
+    EXPORT: "export a run's terminal recording or operation history",
     CHECK: "check a saved run again, or a history file for linearizability",
 }
 """Description of each subcommand in ``--help``."""

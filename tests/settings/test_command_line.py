@@ -134,7 +134,7 @@ def test_help_names_every_flag_variable_and_exit_code(capsys, monkeypatch):
             assert (setting.flag in text) is not setting.env_only
         if setting.env is not None:
             assert setting.env in text
-    assert "\n  --keep" not in text
+    assert "\n  --keep " not in text
     for code in EXIT_CODES:
         assert f"\n  {code:>3}  " in text
     assert "confman_dev_abc123" not in text
@@ -181,4 +181,4 @@ def test_the_help_of_clean_says_that_all_tiers_are_removed(capsys):
     with pytest.raises(SystemExit):
         parse(["clean", "--help"])
     text = " ".join(capsys.readouterr().out.split())
-    assert "small, large, xlarge or large-1mb data that is removed (default: all)" in text
+    assert "remove only this tier: small, large, xlarge or large-1mb (default: all)" in text

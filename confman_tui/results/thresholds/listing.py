@@ -14,8 +14,8 @@ _ABOUT = (
     "METRIC.AGGREGATION[WINDOW] OPERATOR NUMBER[UNIT] [abort]",
     "Examples: 'write.p(99)<50ms', 'read.rps>1000', 'failures.rate<1%', 'unavailable.max<5s', 'elections.count==0', "
     "'lost.count==0', 'write-10u: write.p(99)[10s]<80ms abort'",
-    f"Operators: {' '.join(OPERATORS)}. Units of times: us, ms, s (a latency without a unit is in ms, as in k6); of "
-    "shares: %, or less than 1.",
+    f"Operators: {' '.join(OPERATORS)}. Times take us, ms or s (a latency without a unit is in ms, as in k6); "
+    "failure rates take % or a fraction below 1.",
     f"[10s] checks a sliding window of ten seconds, once per second (1 to {LONGEST_WINDOW_S}); checking starts with "
     "the first full window, and the threshold fails if any window fails.",
     "abort ends the run, its repeats and its series as soon as it fails; other scenarios continue. Averages, "
@@ -30,7 +30,7 @@ def listing() -> str:
     """The text, at most 100 columns wide."""
     lines = [line for paragraph in _ABOUT for line in (*wrap(paragraph, _WIDTH, break_on_hyphens=False), "")]
     name_width = max(len(metric.name) for metric in METRICS)
-    lines.append(f"{'metric':<{name_width}}  what it is; its aggregations")
+    lines.append(f"{'metric':<{name_width}}  meaning; aggregations ([N s]: windows allowed)")
     for metric in METRICS:
         window = " [N s]" if metric.windows else ""
         words = f"{metric.words}; {', '.join(metric.shown_aggregations)}{window}"

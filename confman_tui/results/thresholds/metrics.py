@@ -78,7 +78,7 @@ def _trend(unit: Unit, **more: Unit) -> dict[str, Unit]:
 
 def _latency(name: str, of: Of | OperationKind, words: str) -> Metric:
     units = _trend(Unit.MICROSECONDS, rps=Unit.PER_SECOND, count=Unit.COUNT)
-    return Metric(name, f"{words}: latency, successes per second (rps) and their number", Family.LATENCY, of, units)
+    return Metric(name, f"{words}: latency, rate (rps) and count", Family.LATENCY, of, units)
 
 
 def _failures(name: str, of: Of | OperationKind, words: str) -> Metric:
@@ -94,12 +94,12 @@ def _verdict(name: str, field: str, words: str) -> Metric:
 
 
 METRICS: tuple[Metric, ...] = (
-    _latency("read", Of.READS, "reads that succeeded"),
-    _latency("write", Of.WRITES, "writes that succeeded"),
-    _latency("requests", Of.ALL, "reads and writes that succeeded"),
-    _failures("failures", Of.ALL, "requests that failed: their share of all, their number"),
-    _failures("read.failures", Of.READS, "reads that failed"),
-    _failures("write.failures", Of.WRITES, "writes that failed"),
+    _latency("read", Of.READS, "successful reads"),
+    _latency("write", Of.WRITES, "successful writes"),
+    _latency("requests", Of.ALL, "successful reads and writes"),
+    _failures("failures", Of.ALL, "failed requests: share of all requests (rate) and count"),
+    _failures("read.failures", Of.READS, "failed reads"),
+    _failures("write.failures", Of.WRITES, "failed writes"),
     Metric(
         "unavailable",
         "write downtime: periods with no acknowledged write (0 s if none)",
@@ -116,16 +116,16 @@ METRICS: tuple[Metric, ...] = (
     ),
     Metric(
         "elections",
-        "elections during the run: their number, and that of each cause",
+        "number of elections, in total and by cause",
         Family.ELECTIONS,
         Of.ALL,
         dict.fromkeys(("count", *CAUSES), Unit.COUNT),
     ),
-    _step("detect", "detected_s", "until the loss of the leader was detected"),
-    _step("serving", "serving_s", "until a new leader was serving"),
-    _step("agree", "agree_s", "until all live nodes named the new leader"),
-    _step("first_write", "first_write_s", "until a write was acknowledged again"),
-    _step("recovery", "recover90_s", "until throughput was back at 90 %"),
+    _step("detect", "detected_s", "time until the loss of the leader was detected"),
+    _step("serving", "serving_s", "time until a new leader was serving"),
+    _step("agree", "agree_s", "time until all live nodes named the new leader"),
+    _step("first_write", "first_write_s", "time until a write was acknowledged again"),
+    _step("recovery", "recover90_s", "time until throughput was back at 90 %"),
     _verdict("lost", "lost", "acknowledged writes that are missing or differ on a majority"),
     _verdict("diverged", "diverged", "acknowledged writes that permanently differ on a node"),
     _verdict("phantom", "phantom", "rejected writes that were applied"),
@@ -134,7 +134,7 @@ METRICS: tuple[Metric, ...] = (
     _verdict("writes.acknowledged", "acknowledged", "acknowledged writes, including the probe's"),
     Metric(
         "reads.stale",
-        "stale reads of --check-reads: the age of the oldest (max; without any, 0 s), their number",
+        "stale reads found by --check-reads: age of the oldest (max; 0 s if none) and count",
         Family.STALE_READS,
         Of.ALL,
         {"max": Unit.SECONDS, "count": Unit.COUNT},
@@ -142,7 +142,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "not_started", "requests of an open loop that were never sent", Family.SCHEDULE, Of.ALL, {"count": Unit.COUNT}
     ),
-    Metric("late", "how late an open loop's requests began", Family.SCHEDULE, Of.ALL, {"max": Unit.SECONDS}),
+    Metric("late", "how far an open loop fell behind its schedule", Family.SCHEDULE, Of.ALL, {"max": Unit.SECONDS}),
     *(_latency(kind.value, kind, f"successful {kind} requests") for kind in OperationKind),
     *(_failures(f"{kind}.failures", kind, f"failed {kind} requests") for kind in OperationKind),
 )

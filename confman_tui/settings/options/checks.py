@@ -31,12 +31,12 @@ class CheckOptions:
     strict: bool = _option(
         "--strict",
         MAKES_LOAD,
-        "exit with 6 when the generator, not the cluster, was the limit of a run",
+        "exit with 6 if the load generator, not the cluster, was the bottleneck",
     )
     verify: Verify = _option(
         "--verify all|sample:N|off",
         MAKES_LOAD,
-        "which acknowledged writes are read back afterwards",
+        "which acknowledged writes to read back after a run",
         values.verify,
         "all",
     )
@@ -60,7 +60,7 @@ class CheckOptions:
     register_reads: float = _option(
         "--register-reads N",
         MAKES_LOAD,
-        "with --check-reads: reads per second of each node, 0.1 to 200; four times as many during incidents",
+        "with --check-reads: reads per second from each node, 0.1 to 200; four times as many during incidents",
         values.per_second(0.1, 200.0, "3"),
         "3",
     )

@@ -29,7 +29,7 @@ class ClusterOptions:
     nodes: str | None = _option(
         "--nodes URL,URL,URL",
         NEEDS_CLUSTER | {WORKER},
-        "one to nine endpoints, as URL or HOST:PORT (default: ports 6100, 6200 and 6300 on the host of --host)",
+        "one to nine endpoints, as URL or HOST:PORT (default: the system's usual ports on the host of --host)",
         values.urls,
         alias="--endpoints",
         listed=True,
@@ -38,13 +38,13 @@ class ClusterOptions:
     discover: bool = _option(
         "--discover",
         NEEDS_CLUSTER,
-        "etcd and Consul: also use the addresses that the other members advertise; they get your credentials",
+        "etcd and Consul: also use the addresses that the other members advertise; they receive your credentials",
     )
     api_key: str = _option(
         "--api-key KEY",
         NEEDS_CLUSTER | {WORKER},
-        "API key (default: Confman's development key); other users can see command lines, so prefer "
-        "CONFMAN_BENCH_API_KEY",
+        "Confman API key or Consul token (default: Confman's development key); other users can see command lines, so "
+        "prefer CONFMAN_BENCH_API_KEY",
         values.api_key,
         "confman_dev_abc123",
         secret=True,
@@ -92,7 +92,7 @@ class ClusterOptions:
     key_file: Path | None = _option(
         "--key FILE",
         NEEDS_CLUSTER | {WORKER},
-        "the private key of --cert, in PEM (default: in the same file)",
+        "private key (PEM) of --cert (default: in the same file)",
         values.file,
     )
     consistency: str | None = _option(
@@ -106,7 +106,7 @@ class ClusterOptions:
     ca_file: Path | None = _option(
         "--ca-file FILE",
         NEEDS_CLUSTER | {WORKER},
-        "CA bundle (PEM) for https endpoints (default: SSL_CERT_FILE, else those of this machine)",
+        "CA bundle (PEM) for https endpoints (default: SSL_CERT_FILE, else the system's CAs)",
         values.file,
         alias="--cacert",
     )
@@ -125,20 +125,20 @@ class ClusterOptions:
     max_connections: int | None = _option(
         "--max-connections N",
         MAKES_LOAD,
-        "connections that a node accepts from one address; runs stay below it (default: 200 on Consul, as its "
+        "connections that a node accepts from one address; runs stay below it (default: 200 on Consul, like its "
         "http_max_conns_per_client; no limit elsewhere)",
         values.integer(100, 1_000_000),
     )
     insecure: bool = _option(
         "--insecure",
         NEEDS_CLUSTER | {WORKER},
-        "don't check certificates of nodes: a man in the middle can read the API key",
+        "skip TLS certificate verification; a man in the middle can then read your credentials",
     )
     wait_s: float = _option(
         "--wait TIME",
         NEEDS_CLUSTER | {WORKER},
-        "how long to wait for a leader, for workers, for a master, and in a drill and before verification for nodes to "
-        "catch up",
+        "how long to wait for a leader, for workers or a master, and for nodes to catch up after a fault and before "
+        "verification",
         values.seconds(0.0, 3600.0, "0 to 1 h", zero=True),
         "30s",
     )
@@ -147,7 +147,7 @@ class ClusterOptions:
         MAKES_LOAD,
         "timeout of each load request, 0.1 s to 120 s (default: "
         + ", ".join(f"{one.facts.title} {one.facts.request_timeout_s:g}s" for one in SYSTEMS.values())
-        + "); seeding and cleaning wait for a minute",
+        + "); seeding and cleanup wait up to a minute",
         values.seconds(0.1, 120.0, "0.1 s to 120 s"),
     )
     """None: the system's own."""
@@ -160,13 +160,13 @@ class ClusterOptions:
         "50ms",
     )
     poll_timeout_s: float = _option(
-        "--poll-timeout TIME", POLLS, "a node whose status takes longer counts as unresponsive", _poll, "390ms"
+        "--poll-timeout TIME", POLLS, "health check timeout; a slower node counts as unresponsive", _poll, "390ms"
     )
     probe_s: float | None = _option(
         "--probe auto|off|TIME",
         MAKES_LOAD,
         "small writes that measure write downtime: auto (1/s when idle, none in a healthy run, 20/s during "
-        "incidents), off, or one whenever none was started for TIME",
+        "incidents), off, or one whenever no write was sent for TIME",
         values.probe(0.01, 10.0, "auto, off (or 0), or 10 ms to 10 s"),
         "auto",
     )
@@ -175,5 +175,5 @@ class ClusterOptions:
     no_metrics: bool = _option(
         "--no-metrics",
         POLLS,
-        "do not read the nodes' own metrics (/metrics, every 5 s, every second during incidents)",
+        "don't scrape the nodes' metrics (by default every 5 s, and every second during incidents)",
     )

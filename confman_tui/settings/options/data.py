@@ -20,7 +20,7 @@ class DataOptions:
     tier: str = _option(
         "--tier TIER",
         MAKES_LOAD | {CLEAN},
-        "small, large, xlarge or large-1mb data",
+        "size of the seeded data: small (100 keys), large (1,000), xlarge (10,000) or large-1mb (500 of 1 MB)",
         values.choice(tuple(TIERS)),
         "small",
     )
@@ -36,7 +36,7 @@ class DataOptions:
     payload_bytes: int = _option(
         "--payload SIZE[,SIZE…]",
         MAKES_LOAD,
-        "size of a written value: 1 byte to 50 MB; 1KB is 1,024 bytes; a list runs a series",
+        "size of a written value, 1 byte to 50 MB (1KB is 1,024 bytes); a list runs a series",
         values.ascending(values.payload, "10,1KB,100KB,1MB"),
         "1KB",
         listed=True,
@@ -47,8 +47,8 @@ class DataOptions:
     payload_kind: str = _option(
         "--payload-kind KIND",
         MAKES_LOAD,
-        "what written values look like: random (nothing to compress but base64), json (like configuration, compresses "
-        "3 to 5 times) or same (one value for all writes, as the original suite does)",
+        "content of written values: random (base64 of random bytes), json (like configuration; compresses 3 to 5 "
+        "times) or same (one value for all writes)",
         values.choice(tuple(PayloadKind)),
         PayloadKind.RANDOM.value,
     )
@@ -57,7 +57,7 @@ class DataOptions:
     namespaces: tuple[str, ...] = _option(
         "--namespace NAME",
         BENCH_ONLY | {CAPACITY},
-        "with --read-only: read the existing keys of this namespace (repeatable)",
+        "with --read-only: read the existing keys in this namespace or under this prefix (repeatable)",
         values.namespace,
         many=True,
         listed=True,
@@ -66,5 +66,5 @@ class DataOptions:
     read_only: bool = _option(
         "--read-only",
         BENCH_ONLY | {CAPACITY},
-        "nothing is seeded, written, probed or cleaned: only scenarios that read, on the keys of --namespace",
+        "write nothing: run only the read scenarios, on the existing keys of --namespace",
     )

@@ -29,11 +29,13 @@ class DemoOptions:
         "etcd binary for --demo --system etcd (default: the one on the PATH)",
         values.file,
     )
-    demo_nodes: int = _option("--demo-nodes N", POLLS | {DEMO}, "how many nodes, 1 to 9", values.integer(1, 9), "3")
+    demo_nodes: int = _option(
+        "--demo-nodes N", POLLS | {DEMO}, "number of demo nodes, 1 to 9", values.integer(1, 9), "3"
+    )
     demo_ports: tuple[int, ...] | None = _option(
         "--demo-ports A,B,C|auto",
         POLLS | {DEMO},
-        "the nodes' ports (default: 6100, 6200, 6300 …, or free ones when one of these is taken); auto: free ones",
+        "ports of the demo nodes (default: 6100, 6200, 6300 …, or free ones if any is taken); auto: free ones",
         values.ports,
         listed=True,
     )
@@ -46,7 +48,10 @@ class DemoOptions:
         "1000-3000",
     )
     demo_data: Path | None = _option(
-        "--demo-data DIR", POLLS | {DEMO}, "keep the nodes' data here (default: a temporary folder)", values.folder
+        "--demo-data DIR",
+        POLLS | {DEMO},
+        "directory for the demo nodes' data (default: a temporary one)",
+        values.folder,
     )
     demo_fsync: bool = _option(
         "--demo-fsync",

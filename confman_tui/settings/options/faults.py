@@ -22,7 +22,7 @@ class FaultOptions:
     """Fields of `confman_tui.settings.options.Settings`."""
 
     allow_faults: bool = _option(
-        "--allow-faults", BENCH_OR_DRILL, "let this program kill, stop and pause nodes of your own cluster on loopback"
+        "--allow-faults", BENCH_OR_DRILL, "allow signals that kill, stop and pause your own cluster's nodes on loopback"
     )
     fault_cmd: str | None = _option(
         "--fault-cmd CMD",
@@ -33,23 +33,25 @@ class FaultOptions:
         fault_means.fault_command,
         repr=False,
     )
-    kill_cmd: str | None = _command("kill", "kills a node, instead of --fault-cmd: 'docker kill etcd{number}'")
+    kill_cmd: str | None = _command(
+        "kill", "command that kills a node, instead of --fault-cmd: 'docker kill etcd{number}'"
+    )
     stop_cmd: str | None = _command(
-        "stop", "stops a node gracefully and waits until it has exited: 'ssh {host} sudo systemctl stop etcd'"
+        "stop", "command that stops a node gracefully and waits for its exit: 'ssh {host} sudo systemctl stop etcd'"
     )
     restart_cmd: str | None = _command(
-        "restart", "starts a killed or stopped node of your own cluster again; {port} stands for its port"
+        "restart", "command that starts a killed or stopped node: 'docker start etcd{number}'"
     )
-    pause_cmd: str | None = _command("pause", "pauses a node")
-    resume_cmd: str | None = _command("resume", "undoes that; also run when the program ends, whatever happens")
-    isolate_cmd: str | None = _command("isolate", "cuts a node off from the others")
-    heal_cmd: str | None = _command("heal", "undoes that; also run when the program ends, whatever happens")
+    pause_cmd: str | None = _command("pause", "command that pauses a node; needs --resume-cmd")
+    resume_cmd: str | None = _command("resume", "command that resumes a paused node; also run on exit")
+    isolate_cmd: str | None = _command("isolate", "command that cuts a node off from its peers; needs --heal-cmd")
+    heal_cmd: str | None = _command("heal", "command that reconnects an isolated node; also run on exit")
     faults: str | None = _option(
         "--faults SCHEDULE",
         BENCH_ONLY,
         "fault schedule for each run: 'kill leader @10s for 8s; pause follower @20s for 5s; revive all @30s', @FILE "
-        "(read from it), or random:N; kill, stop, pause, on the demo cluster isolate, mute, deafen, slow … by TIME, "
-        "lose N% to …; leader, follower, majority, node:N",
+        "or random:N. Faults: kill, stop, pause, isolate and, on the demo cluster, mute, deafen, slow … by TIME, lose "
+        "N% to …. Targets: leader, follower, majority, node:N",
         fault_schedule.from_setting,
         flag_only=True,
     )
@@ -57,18 +59,21 @@ class FaultOptions:
     seed: int | None = _option(
         "--seed N",
         BENCH_ONLY,
-        "of --faults random:N: the same seed gives the same faults (default: a random one, which is shown)",
+        "seed for --faults random:N (default: a random one, which is printed)",
         values.integer(0, 999_999_999),
         flag_only=True,
     )
     """Set whenever ``faults`` are random."""
-    rounds: int = _option("--rounds N", BENCH_OR_DRILL, "how many rounds, 1 to 1000", values.integer(1, 1000), "5")
+    rounds: int = _option(
+        "--rounds N", BENCH_OR_DRILL, "number of rounds in a drill, 1 to 1000", values.integer(1, 1000), "5"
+    )
     fault: str = _option(
         "--fault KIND",
         BENCH_OR_DRILL,
-        "fault to inject on the leader: kill, stop (SIGTERM), pause, isolate (on the demo cluster or by "
-        "--isolate-cmd) or, on the demo cluster only, mute (not heard), deafen (does not hear), slow (by 200ms) or "
-        "lose (20%); rolling-restart stops and restarts each member in turn, the leader last",
+        "fault that a drill injects on the leader: kill, stop (SIGTERM), pause, isolate (demo cluster or "
+        "--isolate-cmd) or, on the demo cluster only, mute (drop outgoing Raft messages), deafen (drop incoming "
+        "ones), slow (by 200ms) or lose (20%); rolling-restart stops and restarts each member in turn, the leader "
+        "last",
         values.choice([*(kind.value for kind in HURTING), ROLLING_RESTART]),
         FaultKind.KILL.value,
     )

@@ -29,7 +29,10 @@ class GeneralOptions:
         "--config FILE", EVERY_COMMAND, "settings file to read instead of the default one", values.file, flag_only=True
     )
     context: str | None = _option(
-        "--context NAME", EVERY_COMMAND, "use the cluster in the settings file's table [contexts.NAME]", values.label
+        "--context NAME",
+        EVERY_COMMAND,
+        "use the cluster defined under [contexts.NAME] in the settings file",
+        values.label,
     )
     print_config: bool = _option(
         "--print-config", EVERY_COMMAND, "show the effective settings and where each comes from", flag_only=True

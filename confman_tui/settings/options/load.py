@@ -24,8 +24,8 @@ class RunOptions:
     scenario_names: tuple[str, ...] = _option(
         "--scenario NAME",
         BENCH_OR_DRILL | {CAPACITY, RUNS},
-        f"with --headless: what to run (repeatable): {', '.join(scenarios.names())}, all (default: the default "
-        "scenarios) or suite6 (those and write-stress-10u); with drill: its load",
+        f"with --headless: scenario to run (repeatable): {', '.join(scenarios.names())}, all (default: the default "
+        "scenarios) or suite6 (those and write-stress-10u); with drill: the drill's load",
         values.text,
         many=True,
         listed=True,
@@ -44,8 +44,8 @@ class RunOptions:
     users: int | None = _option(
         "--users N[,N…]",
         BENCH_OR_DRILL | {CAPACITY},
-        f"users of a run, 1 to {values.MAX_USERS} (default: the scenario's own; with --rate as many as 2 s of requests "
-        "need, more with a longer --request-timeout, at most 256); several, such as 1,10,50: a series",
+        f"concurrent users, 1 to {values.MAX_USERS} (default: the scenario's; with --rate, enough for 2 s of "
+        "requests or for a longer --request-timeout, up to 256); a list such as 1,10,50 runs a series",
         values.ascending(values.integer(1, values.MAX_USERS), "1,10,50,100"),
         listed=True,
     )
@@ -55,9 +55,9 @@ class RunOptions:
     rate: float | None = _option(
         "--rate N[,N…]",
         BENCH_OR_DRILL | {CAPACITY},
-        f"requests per second of all users together, {values.MIN_RATE:g} to {values.MAX_RATE:g}, as an open loop; "
+        f"total requests per second, {values.MIN_RATE:g} to {values.MAX_RATE:g}, as an open loop; "
         "latency counts from each request's scheduled time (default: closed loop)"
-        "; several, such as 100,200,400: a series",
+        "; a list such as 100,200,400 runs a series",
         values.rates,
         listed=True,
     )
@@ -73,7 +73,7 @@ class RunOptions:
     reads: str = _option(
         "--reads WHERE",
         BENCH_OR_SWEEP | {CAPACITY},
-        "nodes that reads, and the writes of mixed runs, are sent to: all, entry (the --host endpoint), leader, or "
+        "nodes that receive reads and the writes of mixed runs: all, entry (the --host endpoint), leader, or "
         "followers (writes then go to the leader)",
         values.choice(tuple(Reads)),
         "all",
@@ -81,7 +81,8 @@ class RunOptions:
     writes: str | None = _option(
         "--writes WHERE",
         MAKES_LOAD,
-        "nodes that writes are sent to, as with --reads (default: the leader, with etcd all; in mixed runs as --reads)",
+        "nodes that receive writes, with the values of --reads (default: the leader on Confman, all elsewhere; in "
+        "mixed runs as --reads)",
         values.choice(tuple(Reads)),
     )
     """None: `RunPlan.writes_to` decides."""
@@ -103,14 +104,14 @@ class RunOptions:
     duration_s: float | None = _option(
         "--duration TIME",
         BENCH_OR_SWEEP,
-        "length of a run: 30, 30s, 2m or 1h (default: the scenario's own; in a sweep 5s)",
+        "length of a run, such as 30s, 2m or 1h (default: the scenario's; 5s in a sweep)",
         _run_length,
     )
     """None: the scenario's own; in a series ``step_s``."""
     step_s: float = _option(
         "--step TIME",
         BENCH_ONLY | {CAPACITY},
-        "length of each step of a series of --users, --rate or --payload",
+        "length of each step in a series of --users, --rate or --payload",
         _run_length,
         "15s",
     )
@@ -124,7 +125,7 @@ class RunOptions:
     repeat: int = _option(
         "--repeat N",
         BENCH_OR_SWEEP | {CAPACITY},
-        "runs of each scenario or step, 1 to 100: median, spread and confidence interval",
+        "runs per scenario or step, 1 to 100; reports median, spread and confidence interval",
         values.integer(1, 100),
         "1",
     )

@@ -36,16 +36,18 @@ class ResultOptions:
     output_dir: Path = _option(
         "--output-dir DIR",
         WATCHES | READS_RUNS,
-        "results folder, and of all saved runs under runs/",
+        "results directory; saved runs are in its runs/",
         values.folder,
         "results",
     )
-    label: str | None = _option("--label TEXT", WATCHES | {RUNS}, "label of the runs in the run history", values.label)
+    label: str | None = _option(
+        "--label TEXT", WATCHES | {RUNS}, "label for these runs in the run history", values.label
+    )
     """None: not named."""
     since: float | None = _option(
         "--since TIME",
         frozenset({RUNS}),
-        "only runs that began since then: 2h, 7d, 2026-11-24 or 2026-11-24T13:30",
+        "only runs started since then: 2h, 7d, 2026-11-24 or 2026-11-24T13:30",
         values.since,
         flag_only=True,
     )
@@ -53,8 +55,8 @@ class ResultOptions:
     reports: tuple[str, ...] = _option(
         "--report FORMAT",
         MAKES_LOAD,
-        "headless: write a report in each run's folder (repeatable): html, markdown, junit; Markdown is appended to "
-        "the file that GITHUB_STEP_SUMMARY names, too",
+        "headless: write a report into each run's directory (repeatable): html, markdown or junit; Markdown is also "
+        "appended to $GITHUB_STEP_SUMMARY",
         values.choice(REPORT_FORMATS),
         many=True,
         listed=True,
@@ -62,7 +64,7 @@ class ResultOptions:
     format: str | None = _option(
         "--format FORMAT",
         frozenset({REPORT, EXPORT}),
-        "of the report: html (the default), markdown or junit",
+        "report format: html (the default), markdown or junit",
         values.choice((*REPORT_FORMATS, *EXPORT_FORMATS)),
         flag_only=True,
     )
@@ -70,7 +72,7 @@ class ResultOptions:
     output: Path | None = _option(
         "--output FILE",
         frozenset({REPORT, EXPORT}),
-        "file of the report; -: stdout (default: html into the run's folder, the others to stdout)",
+        "file to write, or - for stdout (default: HTML into the run's directory, other formats to stdout)",
         values.file,
         short="-o",
         flag_only=True,
@@ -91,23 +93,25 @@ class ResultOptions:
     fail_on: str | None = _option(
         "--fail-on WHAT",
         frozenset({COMPARE}),
-        "worse: exit code 8 when any metric is worse",
+        "worse: exit with 8 if any metric is worse",
         values.choice(("worse",)),
         flag_only=True,
     )
     """``worse`` or None."""
-    markdown: bool = _option("--markdown", frozenset({COMPARE}), "the comparison as Markdown on stdout", flag_only=True)
+    markdown: bool = _option("--markdown", frozenset({COMPARE}), "print the comparison as Markdown", flag_only=True)
     full_history: bool = _option(
         "--full-history",
         BENCH_OR_DRILL,
-        "in _stats_history.csv a row a second for reads and writes too, with the last seconds' percentiles (as "
-        "`locust --csv-full-history`)",
+        "add per-second rows for reads and writes to _stats_history.csv, like `locust --csv-full-history`",
     )
     results_only: bool = _option(
-        "--results-only", BENCH_ONLY, "show the saved results, without a cluster", flag_only=True
+        "--results-only",
+        BENCH_ONLY,
+        "print the latest results in --output-dir and exit; needs no cluster",
+        flag_only=True,
     )
     json: bool = _option(
         "--json",
         POLLS | {RUNS, COMPARE, CHECK},
-        "the summary as JSON on stdout (with --headless, --results-only, drill or sweep)",
+        "print the result as JSON on stdout",
     )

@@ -9,7 +9,7 @@ from confman_tui.settings import values
 from confman_tui.settings.setting import BENCH_ONLY, EXPORT, REPLAY, WATCH, setting
 from confman_tui.settings.themes import THEMES
 
-_option = partial(setting, "screen")
+_option = partial(setting, "TUI")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -20,14 +20,14 @@ class ScreenOptions:
     theme: str | None = _option(
         "--theme NAME",
         BENCH_ONLY | {REPLAY, EXPORT, WATCH},
-        "colour theme (default: as chosen last, else textual-dark)",
+        "colour theme (default: the last one chosen, else textual-dark)",
         values.choice(THEMES),
     )
     """None: never chosen."""
     size: tuple[int, int] = _option(
         "--size COLSxROWS",
         frozenset({EXPORT}),
-        "size of the terminal that is recorded, 60x20 to 250x100",
+        "terminal size of the recording, 60x20 to 250x100",
         values.terminal_size,
         "120x40",
         flag_only=True,

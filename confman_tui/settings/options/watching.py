@@ -18,7 +18,7 @@ class WatchOptions:
     watch_s: float | None = _option(
         "--for TIME",
         frozenset({WATCH}),
-        "end after this long: 10m, 8h, 7d (default: until q or ^C)",
+        "stop after this long: 10m, 8h, 7d (default: run until q or ^C)",
         values.seconds(0.0, 366 * 86_400.0, "more than 0 and at most a year"),
         flag_only=True,
     )
@@ -26,7 +26,7 @@ class WatchOptions:
     listen: tuple[str, int] | None = _option(
         "--listen HOST:PORT",
         frozenset({WATCH}),
-        "serve leader, term, elections and time without a leader to Prometheus, such as 127.0.0.1:9464",
+        "serve health and election metrics for Prometheus at this address, such as 127.0.0.1:9464",
         values.address(0),
     )
     """None: not served."""

@@ -27,21 +27,21 @@ class WorkerOptions:
     expect_workers: int = _option(
         "--expect-workers N",
         MAKES_LOAD,
-        "wait for N remote workers (`confman-tui worker`), no longer than --wait",
+        "wait up to --wait for N remote workers (`confman-tui worker`)",
         values.integer(0, MAX_WORKERS),
         "0",
     )
     master_bind: tuple[str, int] = _option(
         "--master-bind HOST:PORT",
         MAKES_LOAD,
-        "interface and port that workers connect to, encrypted and with their token; port 0 is a free one",
+        "address that workers connect to; port 0 picks a free one",
         values.address(0),
         "127.0.0.1:0",
     )
     master: tuple[str, int] | None = _option(
         "--master HOST:PORT",
         frozenset({WORKER}),
-        "the master to join, as its --master-bind names it",
+        "address of the master, as in its --master-bind",
         values.address(1),
     )
     worker_token: str | None = _option(
