@@ -65,6 +65,15 @@ def pytest_cmdline_main(config: pytest.Config) -> None:
         config.option.dist = "no"
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "linux: needs /proc, /dev/full or the like, and is skipped on other systems")
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    if sys.platform != "linux" and item.get_closest_marker("linux"):
+        pytest.skip("needs Linux")
+
+
 def pytest_collection_finish() -> None:
     """What is loaded now stays: no collection of garbage in a test need walk it, a million objects, again."""
     gc.collect()

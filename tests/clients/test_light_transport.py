@@ -153,6 +153,7 @@ async def test_an_attempt_to_connect_that_is_given_up_leaves_no_connection():
         await until(lambda: server.ended == server.connections, "it is closed")
 
 
+@pytest.mark.linux
 async def test_a_silent_address_of_a_node_is_passed_over_next_time(monkeypatch):
     """Also while another node, which is down, is asked in turn with it."""
     with socket.create_server(("127.0.0.2", 0), backlog=0) as full, socket.socket() as first, socket.socket() as second:

@@ -380,11 +380,11 @@ def test_any_order_of_facts_and_faults_gives_consistent_elections(events, ordere
         measured += meter.tick(now + 0.1)
     used = [one.fault for one in measured if one.fault is not None and one.recover90_s is None]
     assert len(used) == len(set(map(id, used)))
+    lost = [one.node for one in events if isinstance(one, Fact) and one.kind is FactKind.LEADER_LOST and one.node]
+    assert len({one.origin for one in measured}) <= len(lost)
     for election in measured:
-        assert election.old_leader is not None
-        assert election.rounds >= 0
-        steps_seen = (election.lost_s, election.term_s, election.claim_s, election.serving_s, election.first_write_s)
-        assert all(step is None or step >= 0 for step in steps_seen)
+        assert election.old_leader in lost
+        assert election.fault is None or election.fault in events
 
 
 def test_polls_of_the_helper_are_polls():

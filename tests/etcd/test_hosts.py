@@ -8,7 +8,7 @@ import uuid
 import pytest
 
 from tests.support import program
-from tests.support.disturbed import DISTURBED, DRILLS
+from tests.support.disturbed import drill_was_disturbed, undisturbed
 from tests.support.fault_runs import PAGE, use_recipe
 from tests.support.hosts import CUT, OWN, URLS, Hosts, are_possible
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -45,12 +45,14 @@ def started(hosts, tool, *arguments):
 def test_a_drill_over_slow_links_is_judged_and_loses_nothing(hosts, how):
     assert CUT in PAGE
     tool, fault = how.split()
-    for _ in range(DRILLS):
+
+    def once(_):
         drill = started(hosts, tool, "drill", "--rounds", "1", "--fault", fault)
-        code = drill.wait_end(2 * DEADLINE_S)
-        if code != 1 or not any(words in drill.said() for words in DISTURBED):
-            break
-    assert code == 0, drill.said()
+        drill.wait_end(2 * DEADLINE_S)
+        return drill
+
+    drill, _ = undisturbed(once, hosts.folder.parent, lambda one: drill_was_disturbed(one.said()))
+    assert drill.process.returncode == 0, drill.said()
     document = json.loads(drill.output.read_text())
     (row,) = document["rounds"]
     assert row["judged"]

@@ -13,7 +13,7 @@ from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import resolve
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.start_options import UiOptions
-from tests.support.disturbed import DISTURBED, DRILLS
+from tests.support.disturbed import drill_was_disturbed, undisturbed
 from tests.support.program import SUITE, StartedProgram
 from tests.support.waiting import DEADLINE_S, until
 
@@ -24,15 +24,17 @@ FLAGS = ["--demo", "--system", "etcd", "--demo-election-timeout", "300-600", "--
 
 def document_of(arguments, home):
     """What the program printed, once it ended without any complaint and left nothing."""
-    for _ in range(DRILLS):
-        started = StartedProgram([*arguments, *FLAGS], home)
+
+    def once(folder):
+        started = StartedProgram([*arguments, *FLAGS], folder)
         try:
-            code = started.wait_end(2 * DEADLINE_S)
+            started.wait_end(2 * DEADLINE_S)
         finally:
             started.process.kill()
-        if code != 1 or not any(words in started.said() for words in DISTURBED):
-            break
-    assert code == 0, started.said()
+        return started
+
+    started, _ = undisturbed(once, home, lambda one: drill_was_disturbed(one.said()))
+    assert started.process.returncode == 0, started.said()
     started.assert_nothing_left()
     document: dict[str, Any] = json.loads(started.output.read_text())
     return document

@@ -320,6 +320,7 @@ def test_isolating_is_for_the_demo_cluster(control):
             act("http://127.0.0.1:1")
 
 
+@pytest.mark.linux
 @pytest.mark.parametrize("host", ["127.0.0.1", "127.0.0.2", "0.0.0.0"])
 def test_the_address_counts_beside_the_port(control, host):
     with listener(host=host) as (node, process):

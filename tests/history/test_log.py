@@ -95,13 +95,13 @@ def test_a_full_disk_keeps_the_writes_in_memory(monkeypatch):
 
 
 def test_spilled_blocks_come_back_and_their_file_goes():
-    before = len(list(Path("/proc/self/fd").iterdir()))
+    before = len(list(Path("/dev/fd").iterdir()))
     file = SpillFile()
     blocks = [file.put(bytes([number]) * number * 1000) for number in range(5)]
     assert [bytes(block) for block in blocks] == [bytes([number]) * number * 1000 for number in range(5)]
-    assert len(list(Path("/proc/self/fd").iterdir())) == before + 1
+    assert len(list(Path("/dev/fd").iterdir())) == before + 1
     del blocks, file
-    assert len(list(Path("/proc/self/fd").iterdir())) == before
+    assert len(list(Path("/dev/fd").iterdir())) == before
 
 
 def fill(log, number):

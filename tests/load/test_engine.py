@@ -368,6 +368,7 @@ def test_a_folder_that_vanishes_spoils_the_files_only(engine, server, tmp_path):
     assert outcome.file_error == "Locust's CSV files small-x_*.csv were not written: No such file or directory."
 
 
+@pytest.mark.linux
 def test_a_full_disk_leaves_earlier_files_whole(engine, server, tmp_path):
     engine.set_targets(server.url, (server.url,))
     prefix = tmp_path / "small-x"

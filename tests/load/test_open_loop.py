@@ -124,7 +124,7 @@ def test_requests_without_a_known_node_never_began(engine):
 
 def test_nothing_is_left_of_many_runs(engine, server):
     def files():
-        return len(list(Path("/proc/self/fd").iterdir()))
+        return len(list(Path("/dev/fd").iterdir()))
 
     engine.set_targets(server.url, (server.url,))
     run(engine, plan(users=4, seconds=0.05, rate=200.0))

@@ -3,7 +3,6 @@
 import csv
 import json
 import signal
-from typing import Any
 
 import httpx
 import pytest
@@ -12,7 +11,7 @@ from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.formatting import short_seconds
 from confman_tui.results.store.run_store import RunStore
 from tests.support.agreement import fault_seconds, gaps_around, tolerance
-from tests.support.disturbed import DISTURBED, undisturbed
+from tests.support.disturbed import DISTURBED, drill_was_disturbed, undisturbed
 from tests.support.observed_drill import DRILL, observed_drill
 from tests.support.program import StartedProgram
 from tests.support.ready_cluster import ready_cluster
@@ -81,15 +80,9 @@ def drilled(arguments, home, code=0):
 
 
 def drilled_undisturbed(arguments, home):
-    """As `drilled`, again until the machine does not disturb it; with the folder of the last drill."""
-    drills: list[tuple[dict[str, Any], str]] = []
-
-    def drill(folder):
-        drills.append(drilled(arguments, folder, code=None))
-        return drills[-1][1]
-
-    folder = undisturbed(drill, home)
-    return *drills[-1], folder
+    """As `drilled`, with the drill's folder."""
+    drill, folder = undisturbed(lambda at: drilled(arguments, at, None), home, lambda one: drill_was_disturbed(one[1]))
+    return *drill, folder
 
 
 def assert_returned(document, log, home):
@@ -114,21 +107,22 @@ def assert_returned(document, log, home):
 
 def test_a_drill_measures_what_an_observer_sees_and_says_when_its_node_was_back(tmp_path):
     arguments = ["--rounds", "1", "--demo-election-timeout", "800-1400", "--max-unavailable", "10s"]
-    drills: list[tuple[dict[str, Any], dict[str, Any], int]] = []
 
     def drill(folder):
+        observed = None
         try:
-            drills.append(observed_drill(arguments, folder))
+            observed = observed_drill(arguments, folder)
         except AssertionError:
             if DISTURBED[-1] not in (folder / "stderr.txt").read_text():
                 raise
-        return (folder / "stderr.txt").read_text()
+        return observed, (folder / "stderr.txt").read_text()
 
-    folder = undisturbed(drill, tmp_path)
-    document, report, code = drills[-1]
+    (observed, log), folder = undisturbed(drill, tmp_path, lambda one: drill_was_disturbed(one[1]))
+    assert observed is not None, log
+    document, report, code = observed
     assert code == 0, document["verdict"]
     assert_same(document, report, 1, folder)
-    assert_returned(document, (folder / "stderr.txt").read_text(), folder)
+    assert_returned(document, log, folder)
 
 
 @pytest.mark.slow

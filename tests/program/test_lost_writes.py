@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from tests.support.disturbed import undisturbed
 from tests.support.lying_servers import LyingCluster, Whole, WritesOfTheRun
 from tests.support.program import run
 from tests.support.verdict_views import said_by_all
@@ -16,8 +17,6 @@ EVERY = 3
 """Each third write of the run is one to lie about, until there is no lie left."""
 SEEDED = 100
 """Entries of the small tier, written before the run."""
-ATTEMPTS = 5
-"""Runs at most, where the machine is so busy that nodes are silent at the end of one."""
 
 
 class Lies:
@@ -57,18 +56,16 @@ class Lies:
 
 
 def judged(kinds, home, *more):
-    """A run whose every node was read. A node that does not answer in time just then is left out, as it should be, but
-    what is said of it then is not what it lied about: on a busy machine, again."""
-    for attempt in range(ATTEMPTS):
-        folder = home / f"{attempt}"
-        folder.mkdir()
+    """A run in which every node was read back. A stall of the machine can leave one out."""
+
+    def once(folder):
         lies = Lies(*kinds)
-        verification, code, said = run_once(lies, folder, *more)
-        if not verification["without"]:
-            (home / "last").symlink_to(folder)
-            return verification, code, said, lies
-        assert "without" in verification["note"] or "no node was left" in verification["note"], verification
-    pytest.fail(f"nodes were silent in each of {ATTEMPTS} runs")
+        return *run_once(lies, folder, *more), lies
+
+    result, folder = undisturbed(once, home, lambda one: one[0]["without"])
+    assert result[0]["without"] == [], result[2]
+    (home / "last").symlink_to(folder)
+    return result
 
 
 def run_once(lies, home, *more):

@@ -45,7 +45,8 @@ def assert_cleaned(url):
     "redirection",
     [
         *(pytest.param(one, marks=pytest.mark.slow) for one in ("2>&-", ">&-")),
-        *("2>/dev/full", "<&- >&- 2>&-", "| head -1"),
+        pytest.param("2>/dev/full", marks=pytest.mark.linux),
+        *("<&- >&- 2>&-", "| head -1"),
     ],
 )
 @pytest.mark.heavy
@@ -58,6 +59,7 @@ def test_a_stream_that_is_closed_or_left_ends_nothing(redirection, url, tmp_path
 
 
 @pytest.mark.heavy
+@pytest.mark.linux
 def test_a_result_that_can_not_be_written_is_reported(url, tmp_path):
     ended = shell(">/dev/full", url, tmp_path)
     assert ended.returncode == 2

@@ -105,6 +105,7 @@ def test_one_is_enough_where_no_node_answers_anything(cluster, tmp_path):
             started.process.kill()
 
 
+@pytest.mark.linux
 def test_the_second_signal_ends_it_even_if_its_output_is_not_read(cluster, tmp_path):
     """Its standard error is a pipe that is full: it waits in the middle of a line."""
     cluster.stall(everything)

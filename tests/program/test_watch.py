@@ -82,7 +82,7 @@ def test_a_cluster_that_is_gone_does_not_pass_for_holding_no_elections(tmp_path)
 
 
 @pytest.mark.heavy
-@pytest.mark.skipif(not Path("/dev/full").exists(), reason="needs a device that is always full")
+@pytest.mark.linux
 async def test_lines_that_find_no_room_are_an_error(tmp_path):
     async with CountingCluster() as cluster:
         arguments = ["watch", "--nodes", ",".join(cluster.urls), "--json"]

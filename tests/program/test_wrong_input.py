@@ -134,6 +134,7 @@ def test_an_output_folder_that_is_a_file(tmp_path):
 
 
 @pytest.mark.heavy
+@pytest.mark.linux
 def test_an_output_folder_that_is_read_only(tmp_path):
     """/proc takes no files, not even root's."""
     ended = run(["--headless", "--output-dir", "/proc/confman"], tmp_path)

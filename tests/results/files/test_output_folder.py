@@ -91,6 +91,7 @@ def test_a_file_in_the_folders_place(tmp_path):
     assert file.read_text() == "kept"
 
 
+@pytest.mark.linux
 def test_a_folder_that_can_not_be_written(tmp_path):
     """/proc refuses files even to root, as a read-only mount does."""
     with pytest.raises(ResultsError, match="--output-dir: results can't be written to /proc/self"):

@@ -135,6 +135,7 @@ def test_a_kill_keeps_both_the_earlier_file_and_the_rows_so_far(tmp_path):
     assert len(_rows(tmp_path / "a_timeline.csv.part")) == 3
 
 
+@pytest.mark.linux
 def test_a_full_disk_ends_the_timeline_but_not_the_run(tmp_path):
     """/dev/full takes no byte, as a full disk."""
     path = tmp_path / "a_timeline.csv"

@@ -196,10 +196,8 @@ def test_a_bomb_is_cut(tmp_path, monkeypatch):
     assert "the read" in reader.remark
 
 
+@pytest.mark.linux
 def test_a_full_disk_is_reported_once_and_the_run_goes_on(tmp_path):
-    """Linux's /dev/full takes nothing."""
-    if not Path("/dev/full").exists():
-        pytest.skip("no /dev/full here")
     said: list[str] = []
     writer = EventsWriter(Path("/dev/full"), on_error=said.append)
     writer.write(*notice(0))

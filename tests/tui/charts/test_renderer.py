@@ -18,7 +18,7 @@ from tests.support.waiting import DEADLINE_S, until
 
 
 def open_files():
-    return len(list(Path("/proc/self/fd").iterdir()))
+    return len(list(Path("/dev/fd").iterdir()))
 
 
 def gone(pid):
