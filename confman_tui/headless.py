@@ -47,7 +47,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
-from confman_tui.session.running.capacity import run_capacity as search_capacity
+from confman_tui.session.running.capacity_search import run_capacity as search_capacity
 from confman_tui.session.running.drill import run_drill as run_session_drill
 from confman_tui.session.running.series import run_series
 from confman_tui.session.running.series import run_sweep as run_session_sweep

@@ -15,7 +15,7 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.core.percentiles import nearest_ranks
 from confman_tui.history.finding import Bar, Evidence, Finding, Status
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.streams import FINAL, LEASE_KINDS, is_announcement
+from confman_tui.history.stream_records import FINAL, LEASE_KINDS, is_announcement
 from confman_tui.systems.streams.interface import LeaseState
 
 _CLOCK_DRIFT = 0.01

@@ -15,7 +15,7 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.core.percentiles import nearest_ranks
 from confman_tui.history.finding import Bar, Evidence, Finding, Status
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.streams import FINAL, WATCH_KINDS, is_announcement
+from confman_tui.history.stream_records import FINAL, WATCH_KINDS, is_announcement
 from confman_tui.history.write_outcome import WriteOutcome
 
 _SHOWN = 5

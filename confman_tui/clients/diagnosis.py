@@ -116,8 +116,9 @@ async def _of_http(
         return Diagnosis(f"{node} is the metrics port of an etcd: use its client port (2379 by default)")
     leader = await _send(node, context, Request("GET", "/v1/status/leader"))
     if leader.status == 200 and re.fullmatch(rb'"(\S+:\d+)?"\s*', leader.body):
-        said = _said(responses[SYSTEMS["consul"]])
-        return Diagnosis(f"{node} is Consul, but GET /v1/agent/self, which tells its role, returns {said}")
+        consul = SYSTEMS["consul"]
+        path, said = consul.status_request.path, _said(responses[consul])
+        return Diagnosis(f"{node} is Consul, but GET {path}, which tells its role, returns {said}")
     return None
 
 

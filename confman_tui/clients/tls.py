@@ -163,7 +163,7 @@ def _load(context: ssl.SSLContext, path: Path, source: str) -> None:
         if not path.is_file():
             # reading a FIFO would block forever
             raise UsageError(
-                f"{shown} is {'no file' if path.exists() else 'not there'}; it must be a file of CAs in PEM"
+                f"{shown} is {'not a file' if path.exists() else 'not there'}; it must be a file of CAs in PEM"
             )
         data = path.read_bytes()
         try:
@@ -195,13 +195,17 @@ def wants_certificate(error: ssl.SSLError) -> bool:
     return "ALERT" in reason and ("CERTIFICATE" in reason or "UNKNOWN_CA" in reason)
 
 
+_NOT_TLS = ("", "wrong version number", "record layer failure", "packet length too long")
+"""What versions of OpenSSL report when the response to a handshake is plain text."""
+
+
 def tls_failure(error: ssl.SSLError) -> str:
     """Why TLS with a node failed, in words that can follow the node's name."""
     if not isinstance(error, ssl.SSLCertVerificationError):
         reason = (error.reason or "").replace("_", " ").lower()
         if wants_certificate(error):
             return "it requires a client certificate from a CA that it trusts (--cert FILE --key FILE)"
-        return f"failed the TLS handshake ({reason})" if reason else "does not speak TLS"
+        return f"failed the TLS handshake ({reason})" if reason not in _NOT_TLS else "does not speak TLS"
     code = error.verify_code
     if code in _UNKNOWN_CA:
         return "its certificate is signed by a CA that is not trusted here (--ca-file FILE names one)"

@@ -1,4 +1,4 @@
-"""What the election meter needs to know about injected faults; `confman_tui.faults.log` knows it."""
+"""What the election meter needs to know about injected faults; `confman_tui.faults.fault_log` knows it."""
 
 from __future__ import annotations
 

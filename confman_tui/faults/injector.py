@@ -11,8 +11,8 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.elections import Fault, FaultCommand, FaultKind
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import FaultRefusedError, NodeControl
+from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.faults.log import FaultLog
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.settings.fault_kinds import AWAY, DONE, ENDS_PROCESS, UNDONE_BY, USUAL_DELAY_S, USUAL_LOSS
 from confman_tui.settings.fault_means import FaultMeans

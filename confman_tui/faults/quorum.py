@@ -5,7 +5,7 @@ from __future__ import annotations
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.caught_up import why_behind
 from confman_tui.cluster.states import NO_ANSWER_STATES
-from confman_tui.faults.log import FaultLog
+from confman_tui.faults.fault_log import FaultLog
 from confman_tui.settings.fault_kinds import AWAY, DONE, FaultKind
 
 

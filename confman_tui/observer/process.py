@@ -26,7 +26,7 @@ from confman_tui.core.child_process.inside import STDIN, end_with_program, keep_
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
-from confman_tui.observer.members import MemberWatch
+from confman_tui.observer.member_tracker import MemberWatch
 from confman_tui.observer.messages import (
     BeAlert,
     BookWrites,

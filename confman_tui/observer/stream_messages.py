@@ -8,7 +8,7 @@ import msgspec
 
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.history.operation import Operation
-from confman_tui.history.streams import StreamSample
+from confman_tui.history.stream_records import StreamSample
 from confman_tui.systems.interface import Access
 
 MODULE = "confman_tui.observer.stream_process"

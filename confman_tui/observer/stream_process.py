@@ -20,7 +20,7 @@ from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.streams import WATCH_KINDS, StreamSample
+from confman_tui.history.stream_records import WATCH_KINDS, StreamSample
 from confman_tui.observer.stream_messages import Finish, StreamOptions, StreamReport, UseMembers
 from confman_tui.workloads.streams.calls import CONNECTIONS, Caller
 from confman_tui.workloads.streams.leases import LeaseHolders

@@ -18,7 +18,7 @@ from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteW
 from confman_tui.cluster.states import Fact
 from confman_tui.cluster.watched import Watched
 from confman_tui.faults.node_return import NodeReturn
-from confman_tui.history.streams import StreamSample, append_bounded
+from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.results.cluster_events import (
     ClusterChanged,
     ElectionMeasured,

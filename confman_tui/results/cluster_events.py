@@ -11,7 +11,7 @@ from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.faults.node_return import NodeReturn
-from confman_tui.history.streams import StreamSample
+from confman_tui.history.stream_records import StreamSample
 
 
 @dataclass(frozen=True, slots=True)

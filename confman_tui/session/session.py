@@ -33,7 +33,7 @@ from confman_tui.session.saving.run_keeping import RunKeeping
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.target.connect_errors import environment_hint
 from confman_tui.session.target.connection import Connection, MakeDemo, start_demo
-from confman_tui.session.target.finding import find_cluster
+from confman_tui.session.target.identify import find_cluster
 from confman_tui.session.workers import SETTLE_S, WorkerWait, worker_plan
 from confman_tui.settings import Settings, volume
 from confman_tui.settings.volume import UnconfirmedVolumeError, Volume

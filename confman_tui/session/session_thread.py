@@ -22,7 +22,7 @@ from confman_tui.session.events import Phase, PhaseChanged, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
 from confman_tui.session.running.activities import BY_PERSON, Activities, Activity
-from confman_tui.session.running.capacity import run_capacity
+from confman_tui.session.running.capacity_search import run_capacity
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session

@@ -255,7 +255,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
     from confman_tui.session.events import ScenarioStarted
     from confman_tui.session.saving.run_recorder import ScenarioRun
     from confman_tui.session.target.connection import Connection
-    from confman_tui.session.target.finding import ClusterFound
+    from confman_tui.session.target.identify import ClusterFound
     from confman_tui.settings import resolve
 
     clock = Time()

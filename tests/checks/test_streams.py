@@ -9,7 +9,7 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.watches import check_watches
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.streams import FINAL, MAX_SAMPLES, StreamSample, announcement, append_bounded
+from confman_tui.history.stream_records import FINAL, MAX_SAMPLES, StreamSample, announcement, append_bounded
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems.streams.interface import LeaseState
 

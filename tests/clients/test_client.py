@@ -231,7 +231,7 @@ async def test_the_key_goes_to_no_node_that_is_not_configured():
         there = f"Location: {elsewhere.url}/api/v1/namespaces/n/config/k"
         async with answering(http(307, "", there)) as server, ConfmanClient(ADMIN, nodes=(server.url,)) as client:
             with pytest.raises(
-                RedirectedAwayError, match=f"redirected away: .* 307 to {elsewhere.url}, and it is none"
+                RedirectedAwayError, match=f"redirected away: .* 307 to {elsewhere.url}, and that is not one of"
             ):
                 await client.put_entry(server.url, "n", "k", "v")
             assert (await client.attempt_put(server.url, "n", "k", "v")).outcome is WriteOutcome.UNKNOWN

@@ -36,7 +36,7 @@ FOLLOWS = view().node(C)
         (replace(FOLLOWS, state=NodeState.STALE_LEADER), "stale leader"),
         (replace(FOLLOWS, state=NodeState.FOLLOWER_OF_DEAD), "follows a dead leader"),
         (replace(FOLLOWS, state=NodeState.ELECTED), "elected, not serving"),
-        (replace(FOLLOWS, state=NodeState.REFUSED, ready=False), "refused"),
+        (replace(FOLLOWS, state=NodeState.REFUSED, ready=False), "down"),
         (replace(FOLLOWS, state=NodeState.SILENT, ready=False), "unresponsive"),
     ],
 )

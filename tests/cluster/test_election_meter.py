@@ -14,7 +14,7 @@ from confman_tui.cluster.election_meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.faults.log import FaultLog
+from confman_tui.faults.fault_log import FaultLog
 from tests.support.replay import DATA, EPOCH, NODES, Replay, answer, cluster, led_by, timeline, trial
 
 A, B, C = NODES

@@ -16,7 +16,7 @@ from confman_tui.core.clock import now
 from confman_tui.demo.etcd import EtcdCluster
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
-from confman_tui.history.streams import announcement
+from confman_tui.history.stream_records import announcement
 from confman_tui.systems.interface import Access
 from confman_tui.workloads.streams.calls import Caller
 from confman_tui.workloads.streams.watchers import Watchers

@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.faults.log import FaultLog
 from confman_tui.settings.fault_means import FaultMeans
 from tests.support.recording_nodes import NODES, A, B, C, Nodes, view_of
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.faults.log import FaultLog
+from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.systems.vitals import Vitals
 from tests.support.recording_nodes import NODES, A, B, C, view_of

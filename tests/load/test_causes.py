@@ -19,7 +19,7 @@ UNKNOWN, REFUSED = WriteOutcome.UNKNOWN, WriteOutcome.REFUSED
 @pytest.mark.parametrize(
     ("mode", "cause", "text", "row", "fate"),
     [
-        ("close", Cause.RESET, "reset: closed unanswered", "reset", UNKNOWN),
+        ("close", Cause.RESET, "reset: closed without an answer", "reset", UNKNOWN),
         ("cut", Cause.RESET, "reset: answer cut short", "reset", UNKNOWN),
         ("no_leader", Cause.NO_LEADER, "503 no leader", "503 no leader", REFUSED),
         ("not_replicated", Cause.NOT_REPLICATED, "503 not replicated", "503 not replicated", UNKNOWN),

@@ -256,7 +256,7 @@ def test_reads_within_a_second_are_all_of_its_reads_and_no_others(steps):
             sum(part.latencies.values()) for kind, part in second.by_operation().items() if kind == "get"
         )
         assert sum(failed for *_, failed in parts) == sum(
-            count for (write, *_), count in second.failures.items() if not write
+            count for (kind, *_), count in second.failures.items() if kind == "get"
         )
         assert all(second.start - 0.001 <= start <= end <= second.end + 0.001 for start, end, *_ in parts)
     shown = [part for second in seconds for part in second.reads_within()]

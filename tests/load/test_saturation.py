@@ -234,7 +234,7 @@ def test_the_words_fit_the_case(sample, watched, plan, cores, reason, advice):
 def test_the_reason_is_what_lasted_longest():
     verdict = bound_of(run_of(BUSY, *[LATE] * 3), PLAN, 4)
     assert verdict is not None
-    assert "late" in verdict.reason
+    assert "event-loop lag" in verdict.reason
 
 
 def test_means_are_over_time_and_leave_the_warm_up_out():

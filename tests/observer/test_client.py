@@ -239,7 +239,7 @@ async def test_its_process_hides_the_key_and_ends_with_it(demo, monkeypatch):
     ("command", "words"),
     [
         (["/nonexistent/python"], "can't be started: No such file or directory"),
-        ([sys.executable, "-c", "raise SystemExit(3)"], "did not begin: it ended"),
+        ([sys.executable, "-c", "raise SystemExit(3)"], "did not begin: it exited"),
         (
             [sys.executable, "-c", 'print(\'{"type":"ObserverCrashed","error":"no sockets left"}\')'],
             "did not begin: no sockets left",

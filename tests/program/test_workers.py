@@ -203,8 +203,8 @@ def test_workers_that_do_not_come_end_the_program_with_a_sentence(tmp_path):
     ("arguments", "said"),
     [
         (["worker"], "a worker needs --master HOST:PORT"),
-        (["worker", "--master", "here:5"], f"a worker needs {VARIABLE}: the master's line"),
-        (["worker", "--master", "here:5", "--worker-token", "x"], "--worker-token is no flag, since others on this"),
+        (["worker", "--master", "here:5"], f"a worker needs {VARIABLE}: copy it from"),
+        (["worker", "--master", "here:5", "--worker-token", "x"], "--worker-token is not a flag, because other users"),
         (["worker", "--master", "here"], "--master: 'here' must be HOST:PORT"),
         (["worker", "--master", "here:0"], "--master: 'here:0' must be HOST:PORT"),
         (["--workers", "65"], "--workers: 65 is outside 0 to 64"),

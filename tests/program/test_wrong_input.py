@@ -26,7 +26,7 @@ def sentence_of(stderr):
 WRONG = [
     (["--tier", "huge"], ["huge", "small", "large", "xlarge"]),
     (["--headless", "--scenario", "write-2u"], ["write-2u", "write-1u", "mixed-10u", "all"]),
-    (["--host", "127.0.0.1:6100"], ["127.0.0.1:6100", "http://"]),
+    (["--host", "ftp://127.0.0.1:6100"], ["127.0.0.1:6100", "http://"]),
     (["--host", "http://127.0.0.1:6100/api"], ["/api"]),
     (["--host", "http://127.0.0.1:66000"], ["66000"]),
     (["--host", "http://127.0.0.1:7100"], ["--nodes"]),
@@ -62,7 +62,7 @@ def test_one_sentence_and_exit_2(arguments, named, run_here):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize("arguments", [["--tier", "huge"], ["--headless", "--host", "127.0.0.1:6100"]], ids=" ".join)
+@pytest.mark.parametrize("arguments", [["--tier", "huge"], ["--headless", "--host", "localhost/api"]], ids=" ".join)
 def test_a_program_that_is_started_so_says_no_more(arguments, tmp_path):
     """One that the command line refuses, and one that a front end does."""
     ended = run(arguments, tmp_path)

@@ -46,7 +46,7 @@ def test_one_that_lasts_at_the_end_counts_once(closed):
     still = WritesAcknowledged((), START + 14.9, WriteWindow(START + 10, None, 0.01))
     found = outages(window(2, 3), still, *([window(10, 16)] if closed else []), window(20, 21))
     words = "6.00 ± 0.02 s" if closed else "5.00 ± 0.01 s, until the end of the run"
-    assert found == [(2.0, "write downtime 1.00 ± 0.02 s"), (10.0, f"no write for {words}")]
+    assert found == [(2.0, "write downtime 1.00 ± 0.02 s"), (10.0, f"write downtime {words}")]
 
 
 def test_the_account_is_in_order_and_names_nodes_as_asked():

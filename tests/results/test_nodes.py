@@ -10,6 +10,7 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.series_files import save_series
 from confman_tui.results.files.summary import read_summary, save_result
+from confman_tui.results.findings import findings_of
 from confman_tui.results.previous_run import KeptRun
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.sentences import nodes_notes
@@ -48,7 +49,7 @@ def test_saved_results_are_read_back(tmp_path):
             result_samples.CLUSTER,
         )
         back = read_summary(tmp_path / f"small-{name}_summary.json")[0]
-        assert back == replace(saved, outcome=replace(saved.outcome, files=()))
+        assert back == replace(saved, outcome=replace(saved.outcome, files=()), findings=findings_of(saved))
         assert back.reads is reads
 
 

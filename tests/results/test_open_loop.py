@@ -9,6 +9,7 @@ from confman_tui.load.run_model import Uncorrected
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
+from confman_tui.results.findings import findings_of
 from confman_tui.results.model import RateChange
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
@@ -66,7 +67,9 @@ def test_a_run_without_any_success_is_still_an_open_loop():
 def test_it_is_read_back(result, tmp_path):
     saved = save_result(result, result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     path = tmp_path / "small-write-10u_summary.json"
-    assert read_summary(path)[0] == replace(saved, outcome=replace(saved.outcome, files=()))
+    assert read_summary(path)[0] == replace(
+        saved, outcome=replace(saved.outcome, files=()), findings=findings_of(saved)
+    )
 
 
 def test_summaries_from_before_there_were_rates_are_read(tmp_path):
@@ -90,7 +93,7 @@ def test_the_table_shows_both_and_what_never_began():
     lines = results_table(
         [open_loop(), result_samples.result("read-10u", outcome=result_samples.outcome(redirected=0))]
     ).splitlines()
-    assert lines[2].endswith("88.0    34.1    81.2     110   1,630    1,000")
+    assert lines[2].endswith("88.0    34.1    81.2     110   1,630  1,000")
     assert lines[3].endswith("1.01    2.14    5.16    27.8")
     # under the percentiles they belong to
     assert lines[3].index("5.16") + 4 == lines[2].index(" 110") + 4

@@ -189,7 +189,7 @@ def test_a_folder_that_can_not_be_written_is_reported(tmp_path):
         (SeriesKind.PAYLOAD, 10, "10 B"),
         (SeriesKind.PAYLOAD, 1536, "1.5 KB"),
         (SeriesKind.PAYLOAD, 1_048_576, "1 MB"),
-        (SeriesKind.ENTRIES, 1, "1 entry"),
+        (SeriesKind.ENTRIES, 1, "1 key"),
         (SeriesKind.ENTRIES, 10_000, "10,000 keys"),
     ],
 )

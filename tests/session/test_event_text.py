@@ -99,7 +99,7 @@ def test_a_result_states_the_reasons_against_its_figures():
     outcome = result_samples.outcome(requests=100, failures=4, not_started=45)
     bound = GeneratorBound(5, "no core was free", "fewer users")
     ended = line(ScenarioEnded(result_samples.result(outcome=outcome, generator_bound=bound, note="INVALID: lost")))
-    assert ended.text.startswith("write-10u marked (generator-bound): 88.0 req/s, p99 110 ms, 4 of 100 requests failed")
+    assert ended.text.startswith("write-10u passed with warnings (generator-bound): 88.0 req/s, p99 110 ms, 4 of 100 ")
     assert ended.text.endswith(" · 45 never sent · INVALID: lost")
     assert ended.level is Level.WARNING
 

@@ -26,21 +26,25 @@ GOOD = result_samples.result(verification=KEPT)
 BOUND = GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more")
 BROKEN = ThresholdResult("write.p(99)<50ms", ThresholdState.BROKEN, Unit.MICROSECONDS, 50_000, 110_400)
 UNEXPLAINED = ReadsVerdict(reads=711, registers=3, linearizable=False, enough=True)
+UNWRITTEN = ExitReason(EXIT_UNWRITTEN, "the disk is full", "files not written")
 ENDS: dict[str, tuple[int, ScenarioResult]] = {
     "passed": (0, GOOD),
-    "marked: generator-bound": (0, replace(GOOD, generator_bound=BOUND)),
-    "marked: stopped early": (0, replace(GOOD, outcome=replace(GOOD.outcome, stopped_early=True))),
+    "passed with warnings: generator-bound": (0, replace(GOOD, generator_bound=BOUND)),
+    "passed with warnings: stopped early": (0, replace(GOOD, outcome=replace(GOOD.outcome, stopped_early=True))),
     "failed: no request succeeded": (1, replace(GOOD, outcome=replace(GOOD.outcome, requests=4, failures=4))),
     "failed: 2 writes lost": (5, replace(GOOD, verification=replace(KEPT, lost=2))),
     "failed: generator-bound": (6, replace(GOOD, generator_bound=BOUND, strict=True)),
-    "failed: figures invalid": (7, replace(GOOD, outcome=replace(GOOD.outcome, invalid="worker-1 ended by signal 9"))),
-    "failed: threshold broken": (9, replace(GOOD, thresholds=(BROKEN,))),
-    "failed: reads unexplained": (10, replace(GOOD, reads_verdict=UNEXPLAINED, strict_reads=True)),
+    "failed: results invalid": (7, replace(GOOD, outcome=replace(GOOD.outcome, invalid="worker-1 ended by signal 9"))),
+    "failed: threshold failed": (9, replace(GOOD, thresholds=(BROKEN,))),
+    "failed: not linearizable": (10, replace(GOOD, reads_verdict=UNEXPLAINED, strict_reads=True)),
     "inconclusive: writes not verified": (11, replace(GOOD, verification=Verification(acknowledged=9, unread=9))),
-    "failed: files not written": (12, replace(GOOD, troubles=(ExitReason(EXIT_UNWRITTEN, "the disk is full"),))),
+    "failed: files not written": (
+        12,
+        replace(GOOD, troubles=(UNWRITTEN,)),
+    ),
     "inconclusive: interrupted": (130, replace(GOOD, troubles=(INTERRUPTED,))),
 }
-NO_RUN = {2, 3, 8, 13, 70}
+NO_RUN = {2, 3, 8, 13, 14, 70}
 """Exit codes that say nothing of a single run."""
 
 
@@ -58,11 +62,13 @@ def test_every_view_of_a_run_says_how_it_ended(said, tmp_path):
 
 
 def test_a_drill_says_it_too(tmp_path):
-    ended = DrillEnded((), KEPT, "the limit was broken", (ExitReason(EXIT_UNAVAILABLE, "the limit was broken"),))
+    ended = DrillEnded(
+        (), KEPT, "the limit was broken", (ExitReason(EXIT_UNAVAILABLE, "too long", "unavailable too long"),)
+    )
     run = kept(tmp_path, 0, GOOD, kind="drill", scenario="drill", of_scenario="drill", **measured(GOOD))
     save_drill(ended, run.path, "small", result_samples.CLUSTER)
     run.update(figures=type(run.manifest.figures)(**judged(ended)))
-    assert said_by_all(tmp_path) == ("failed: unavailable too long", EXIT_UNAVAILABLE)
+    assert said_by_all(tmp_path) == ("failed: write downtime over the limit", EXIT_UNAVAILABLE)
 
 
 def test_no_exit_code_is_left_out():

@@ -10,7 +10,7 @@ from confman_tui.settings import Rank, Settings, check_keys, resolve, themes
 from confman_tui.settings.options import SETTINGS
 
 _SECRET = "s3cret-of-the-test"
-_DERIVED = {"command", "words", "keys", "clean_tier", "user_steps", "payload_steps", "rate_steps"}
+_DERIVED = {"command", "words", "keys", "clean_tier", "user_steps", "payload_steps", "rate_steps", "workload_scenario"}
 """Fields that no setting fills by itself."""
 
 
@@ -177,12 +177,14 @@ _AS_THE_DEFAULT = {
 """Fields of `Settings` that no text in `_TEXTS` changes."""
 
 
-def test_every_setting_can_come_from_the_environment_and_the_file(tmp_path):
+@pytest.mark.parametrize("left_out", [{"routing"}, {"reads", "writes"}], ids=["by polls", "pinned"])
+def test_every_setting_can_come_from_the_environment_and_the_file(left_out, tmp_path):
     assert {*_TEXTS, "context"} == {
         setting.name for setting in SETTINGS if not setting.flag_only and (setting.in_file or not setting.env_only)
     }
-    environ = {"CONFMAN_BENCH_" + name.upper().replace("-", "_"): text for name, text in _TEXTS.items()}
-    lines = [f"{name} = {text if text in ('true', 'false') else repr(text)}" for name, text in _TEXTS.items()]
+    texts = {name: text for name, text in _TEXTS.items() if name not in left_out}
+    environ = {"CONFMAN_BENCH_" + name.upper().replace("-", "_"): text for name, text in texts.items()}
+    lines = [f"{name} = {text if text in ('true', 'false') else repr(text)}" for name, text in texts.items()]
     from_environment = _bench(environ=environ).settings
     from_file = _bench(file=_file(tmp_path, "\n".join(lines))).settings
     assert from_environment == from_file
@@ -190,7 +192,7 @@ def test_every_setting_can_come_from_the_environment_and_the_file(tmp_path):
     assert from_file.max_unavailable_s == 5.0
     default = _bench().settings
     same = {item.name for item in fields(Settings) if getattr(from_file, item.name) == getattr(default, item.name)}
-    assert same == _AS_THE_DEFAULT
+    assert same == _AS_THE_DEFAULT | left_out
 
 
 @pytest.mark.parametrize(

@@ -15,7 +15,7 @@ from confman_tui.cluster.election_meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import Fact, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.faults.log import FaultLog
+from confman_tui.faults.fault_log import FaultLog
 
 DATA = Path(__file__).parent.parent / "data"
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")

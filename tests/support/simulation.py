@@ -13,9 +13,9 @@ from confman_tui.cluster.elections import Election, Fault, FaultCommand, FaultKi
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import Limits
-from confman_tui.faults.log import FaultLog
 from confman_tui.faults.node_return import NodeReturn
 from confman_tui.faults.report import faults_finding
 from confman_tui.faults.return_meter import ReturnMeter

@@ -10,12 +10,13 @@ from xml.etree import ElementTree
 from confman_tui.results.reports.writing import HTML, JUNIT, MARKDOWN, report_text
 from confman_tui.results.store.commands import run_runs
 from confman_tui.results.store.run_store import LATEST, RunStore
+from confman_tui.results.verdict import label_of
 from confman_tui.settings import resolve
 
 
 def said_by_all(output_dir: Path, run: str = LATEST) -> tuple[str, int]:
     """The state with the first reason, and the exit code, which are the same in the list, ``runs --json``, the badge of
-    the HTML report, Markdown, JUnit and the run's own document."""
+    the HTML report, Markdown, JUnit and the run's own document. Returns them as users read them."""
     store = RunStore(output_dir)
     held = store.find(run)
     kind = "drill.json" if held.manifest.kind == "drill" else "summary.json"
@@ -29,12 +30,13 @@ def said_by_all(output_dir: Path, run: str = LATEST) -> tuple[str, int]:
     badge = re.search(r'class="verdict \w+">(?:. )?([^<]*)<', report_text(store, [held], HTML))
     suite = next(ElementTree.fromstring(report_text(store, [held], JUNIT)).iter("testsuite"))
     junit = {one.get("name"): one.get("value") for one in suite.iter("property")}
-    headline = whole if reason is None else f"{document['state']} ({reason['word']})"
+    labels = [label_of(word) for word in whole.split(": ", 1)]
+    shown, headline = ": ".join(labels), labels[0] if reason is None else "{} ({})".format(*labels)
     assert badge is not None
-    assert row.endswith(f"  {whole}"), row
+    assert row.endswith(f"  {shown}"), row
     assert ": ".join([figures["state"], *figures["reasons"][:1]]) == whole
-    assert badge[1] == whole
+    assert badge[1] == shown
     assert f"{headline}: " in report_text(store, [held], MARKDOWN)
     assert ": ".join(filter(None, (junit["state"], junit["reason"]))) == whole
     assert {figures["exit_code"], int(junit["exit_code"] or 0)} == {document["exit_code"]}
-    return whole, document["exit_code"]
+    return shown, document["exit_code"]

@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.history.streams import StreamSample
+from confman_tui.history.stream_records import StreamSample
 from confman_tui.session.events import StreamsSampled
 from tests.support.screen import open_screen
 from tests.support.screen_story import NODES

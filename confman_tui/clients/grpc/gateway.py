@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
+from confman_tui.clients.grpc.codec import CODECS, to_json, whole_fields
 from confman_tui.clients.grpc.errors import MalformedError
 from confman_tui.clients.grpc.framing import PREFIX, Channel, Status, request_headers
-from confman_tui.clients.grpc.messages import CODECS, to_json, whole_fields
 from confman_tui.systems.etcd_messages import METADATA, METHODS, PACKAGE
 
 _HTTP_STATUS: Final = {

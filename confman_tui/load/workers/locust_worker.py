@@ -89,7 +89,7 @@ class LocustWorker(WorkerRunner):
         first, self.turned_away = not self.turned_away, True
         if first and not self.connection_event.is_set():
             where = host_port(self.options.host, self.options.port)
-            self.say(f"what answers at {where} does not take this worker's token; trying on")
+            self.say(f"what answers at {where} rejects this worker's token; retrying")
 
     # -- joining
 
@@ -113,7 +113,7 @@ class LocustWorker(WorkerRunner):
             if now() >= until and not self._asked_to_wait:
                 where = f"{host_port(self.options.host, self.options.port)}"
                 raise NoMasterError(
-                    f"what answers at {where} is no master, or has another {worker_token.VARIABLE} than this worker"
+                    f"what answers at {where} is not a master, or has another {worker_token.VARIABLE} than this worker"
                     if self.turned_away
                     else f"no master answered at {where} within {self.options.wait_s:g} s"
                 )

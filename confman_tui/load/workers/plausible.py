@@ -73,7 +73,7 @@ class ReportsOfWorker:
         if not counts.by_node.keys() <= {"", *nodes}:
             raise Implausible("requests to a node that is not the run's")
         if not counts.worker_cpu.keys() | counts.worker_wait.keys() <= {self._share.name}:
-            raise Implausible("figures of another worker")
+            raise Implausible("metrics of another worker")
         marks = counts.read_marks
         if len(marks) % 4 or any(marks[place] > marks[place + 1] for place in range(0, len(marks), 4)):
             raise Implausible("reads of no time")

@@ -35,7 +35,7 @@ _STEPS = {
     "first_write_s": "first write",
     "recover90_s": "back at 90 %",
     "without_writes_s": "write downtime",
-    "return_s": "failed node back",
+    "return_s": "node recovery",
 }
 """The steps of an election (`confman_tui.results.statistics.drill_rounds.figures_of`), in words."""
 

@@ -124,7 +124,7 @@ class EventLines:
         try:
             header = msgspec.json.decode(first, type=Header)
         except msgspec.MsgspecError:
-            raise ResultsError(f"{path} is no file of events, or its beginning is damaged") from None
+            raise ResultsError(f"{path} is not an event log, or its beginning is damaged") from None
         self.version = header.confman_tui_events
         self.started = header.started
         """The run's start, in seconds since the epoch."""
@@ -135,7 +135,7 @@ class EventLines:
     def _read_whole(self) -> bytes:
         try:
             if not self.path.is_file():
-                raise ResultsError(f"{self.path} is missing: the run's events were not kept")
+                raise ResultsError(f"{self.path} is missing: the run's events were not saved")
             if self.path.stat().st_size > MOST_FILE_BYTES:
                 raise ResultsError(f"{self.path} is larger than {MOST_FILE_BYTES >> 20} MB, and is not read")
             return self.path.read_bytes()
@@ -163,7 +163,7 @@ class EventLines:
         if self.truncated:
             parts.append("it is truncated, so later events are missing")
         if self.cut:
-            parts.append("it holds more than is read of it")
+            parts.append("it exceeds the read limit, so later events are missing")
         return f"{self.path.name}: {'; '.join(parts)}" if parts else ""
 
     def __iter__(self) -> Iterator[tuple[float, Any]]:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import cycle
 
-from confman_tui.history.streams import StreamSample
+from confman_tui.history.stream_records import StreamSample
 from confman_tui.results.graphs.model import Line
 from confman_tui.results.graphs.over_time import points_of
 

@@ -10,7 +10,7 @@ from itertools import cycle, groupby, starmap
 from math import ceil
 
 from confman_tui.cluster.states import STATE_WORDS, ClusterView, NodeState, NodeView
-from confman_tui.history.streams import StreamSample
+from confman_tui.history.stream_records import StreamSample
 from confman_tui.load.run_model import Cause
 from confman_tui.results.account import Account, Happening, outage_words
 from confman_tui.results.files.timeline_rows import Timeline, TimelineRow

@@ -125,7 +125,7 @@ def _usable(path: Path, problems: list[str]) -> sqlite3.Connection | None:
 
 
 def _remove(path: Path, problems: list[str]) -> None:
-    problems.append(f"{path} was damaged, so it is made anew from the runs")
+    problems.append(f"{path} was damaged, so it is rebuilt from the runs")
     with contextlib.suppress(OSError):
         for part in ("", "-wal", "-shm"):
             path.with_name(path.name + part).unlink(missing_ok=True)

@@ -40,7 +40,7 @@ class RunFolder:
             parent.mkdir(parents=True, exist_ok=True)
             self.path = _new_folder(parent, manifest.id)
         except OSError as error:
-            raise ResultsError(f"{parent}: the run can't be kept there: {os_error_text(error)}") from error
+            raise ResultsError(f"{parent}: the run can't be saved there: {os_error_text(error)}") from error
         self.manifest = msgspec.structs.replace(manifest, id=self.path.name)
         try:
             write_manifest(self.path, self.manifest)

@@ -84,7 +84,7 @@ def elections_table(elections: Sequence[Election]) -> Table:
     ]
     notes = ["Seconds from the fault (or from when the old leader was last seen healthy); 90 %: of the rate before."]
     if any(election.writes_from_poll for election in elections):
-        notes.append("Where nobody had tried to write, the write downtime counts from the last good poll.")
+        notes.append("Without writes in flight, write downtime counts from the last healthy poll.")
     notes += [
         f"{row[0]}, {cause_words(one)}"
         for row, one in zip(rows, elections, strict=True)

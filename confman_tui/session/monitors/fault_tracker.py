@@ -10,9 +10,9 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.faults import report
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.fault_log import early_return
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import Change, FaultCycle
-from confman_tui.faults.log import early_return
 from confman_tui.faults.return_meter import ReturnMeter
 from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor

@@ -16,7 +16,7 @@ from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.streams import StreamSample, announcement
+from confman_tui.history.stream_records import StreamSample, announcement
 from confman_tui.load.open_files import allow
 from confman_tui.load.run_model import RunPlan
 from confman_tui.observer.stream_messages import MODULE, Finish, StreamOptions, StreamReport, UseMembers

@@ -16,8 +16,8 @@ from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import STATE_WORDS
 from confman_tui.core.errors import ClusterError
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.fault_log import early_return
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.faults.log import early_return
 from confman_tui.faults.node_return import NodeReturn
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.report import failed_to_return, no_effect_text, no_return_text

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.core.errors import UsageError
 from confman_tui.faults.local_process import hidden_secrets
-from confman_tui.session.target.finding import nodes_of
+from confman_tui.session.target.identify import nodes_of
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_means import FaultMeans, Target
 from confman_tui.settings.fault_schedule import RandomFaults, Schedule, ScheduleError, check, draw, parse, written

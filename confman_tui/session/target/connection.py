@@ -23,9 +23,9 @@ from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, UsageError
 from confman_tui.faults.control import DemoControl
+from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import Limits
-from confman_tui.faults.log import FaultLog
 from confman_tui.faults.users_nodes import UsersNodes
 from confman_tui.load.engine import Engine
 from confman_tui.observer.messages import ObserverOptions
@@ -38,7 +38,7 @@ from confman_tui.session.target.connect_errors import check_access, refuse_unusa
 from confman_tui.session.target.connection_limit import ConnectionLimit
 from confman_tui.session.target.dataset import Dataset
 from confman_tui.session.target.existing_data import ExistingData
-from confman_tui.session.target.finding import ClusterFound, secret_for
+from confman_tui.session.target.identify import ClusterFound, secret_for
 from confman_tui.session.target.one_cluster import require_one_cluster
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_kinds import HURTING, FaultKind

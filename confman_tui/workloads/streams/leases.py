@@ -8,7 +8,7 @@ from itertools import count
 
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Kind
-from confman_tui.history.streams import FINAL
+from confman_tui.history.stream_records import FINAL
 from confman_tui.systems.streams.interface import GrantedLease, LeaseState
 from confman_tui.workloads.streams import lease_registry
 from confman_tui.workloads.streams.calls import RETRY_S, Caller, rest

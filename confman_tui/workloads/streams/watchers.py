@@ -13,7 +13,7 @@ from confman_tui.clients import bounds
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.streams import FINAL
+from confman_tui.history.stream_records import FINAL
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems.streams.interface import MALFORMED, Call, Changes, Response
 from confman_tui.workloads.streams.calls import RETRY_S, Caller, rest

@@ -13,6 +13,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.clients.grpc import framing
+from confman_tui.clients.grpc.codec import CODECS, to_json
 from confman_tui.clients.grpc.errors import (
     GrpcError,
     InterruptedCallError,
@@ -22,7 +23,6 @@ from confman_tui.clients.grpc.errors import (
 )
 from confman_tui.clients.grpc.framing import PREFIX, Channel
 from confman_tui.clients.grpc.gateway import LongRange, Route
-from confman_tui.clients.grpc.messages import CODECS, to_json
 
 HEADERS = [(":status", "200"), ("content-type", "application/grpc")]
 OK = [("grpc-status", "0")]

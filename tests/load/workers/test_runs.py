@@ -427,7 +427,7 @@ def test_workers_from_elsewhere_are_waited_for_visibly_and_not_for_ever(bare):
 
 def test_an_address_that_cannot_be_listened_on_is_reported_in_a_sentence(bare, workers):
     port = int(workers.wait_for_workers().rpartition(":")[2])
-    with pytest.raises(WorkerError, match=rf"can't be listened for on 127\.0\.0\.1:{port}: the port is taken"):
+    with pytest.raises(WorkerError, match=rf"can't listen for workers on 127\.0\.0\.1:{port}: the port is taken"):
         bare.wait_for_workers(WorkerPlan(0, 1, ("127.0.0.1", port)), on_wait=lambda waiting: None).result(DEADLINE_S)
     with pytest.raises(WorkerError, match=r"on nowhere\.invalid:0: "):
         bare.wait_for_workers(WorkerPlan(0, 1, ("nowhere.invalid", 0)), on_wait=lambda waiting: None).result(DEADLINE_S)

@@ -7,6 +7,8 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
+
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.load.run_model import Cause
@@ -89,10 +91,10 @@ def test_a_row_has_what_nodes_reported_since_the_one_before(tmp_path):
 
 
 def test_marks_of_windows():
-    assert window_mark(WriteWindow(10.0, 11.62, 0.1)) == "1.62 s write downtime (± 0.10 s)"
+    assert window_mark(WriteWindow(10.0, 11.62, 0.1)) == "1.62 s without writes (± 0.10 s)"
     polled = WriteWindow(10.0, 12.0, 0.1, likely_s=1.9, from_poll=True)
-    assert window_mark(polled) == "1.90 s write downtime (± 0.10 s, from the last good poll)"
-    assert window_mark(WriteWindow(10.0, None, 0.1)) == "still write downtime (± 0.10 s)"
+    assert window_mark(polled) == "1.90 s without writes (± 0.10 s, from the last good poll)"
+    assert window_mark(WriteWindow(10.0, None, 0.1)) == "still without writes (± 0.10 s)"
 
 
 def test_the_earlier_file_stays_until_the_new_one_is_complete(tmp_path):

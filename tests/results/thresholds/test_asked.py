@@ -107,7 +107,7 @@ def test_each_run_has_those_that_are_its_own():
     texts = ["write.p(99)<50ms", "read.p(99)<5ms", "write-10u: write.max<1s", "read-50u: read.max<1s", "lost.count==0"]
     asked = asked_of(resolved({"threshold": texts}).settings)
 
-    every = every_run()
+    every = every_run(resolved().settings)
 
     def of(scenario, users, share, chosen=every):
         return [
@@ -132,7 +132,7 @@ def test_each_run_has_those_that_are_its_own():
 
 
 def test_the_scenarios_to_run():
-    assert chosen_of(resolved().settings) == every_run()
+    assert chosen_of(resolved().settings) == every_run(resolved().settings)
     assert chosen_of(resolved({"headless": True, "scenario": ["read-1u"]}).settings) == ("read-1u",)
     assert chosen_of(resolved({"demo": True}, command="drill").settings) == ("drill",)
     assert chosen_of(resolved({"demo": True}, command="sweep").settings) == ("read-1u", "write-1u")

@@ -177,7 +177,7 @@ def test_each_that_was_not_held_is_a_reason_of_its_own():
         (9, "threshold write.p(99)<50ms failed: 110 ms"),
         (9, "threshold elections.count==0 failed: 1"),
     ]
-    assert count_words(ended) == "2 of 3 thresholds broken"
+    assert count_words(ended) == "2 of 3 thresholds failed"
 
 
 def test_table_and_json_hold_them_and_old_files_load():
@@ -255,7 +255,7 @@ def test_a_drill_shows_thresholds_in_its_verdict_its_table_and_its_document():
     load = replace(RESULT, name="drill", thresholds=thresholds, reads_verdict=None)
     ended = with_load(DrillEnded((), KEPT, "1 of 1 rounds checked"), load)
     assert ended.exit_code == 9
-    assert ended.verdict == "1 of 1 rounds checked; 1 of 2 thresholds broken"
+    assert ended.verdict == "1 of 1 rounds checked; 1 of 2 thresholds failed"
     assert "thresholds:\n  ✖ unavailable.max<1s: failed at 1.62 s\n  ✔ lost.count==0: 0\n" in drill_table(ended)
     assert [one["state"] for one in drill_document(ended)["thresholds"]] == ["broken", "held"]
     late = drill_with_late(ended, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])

@@ -110,7 +110,7 @@ def test_window_scenario_and_abort():
         ("wirte.p(99)<50ms", 1, ["'wirte'", "did you mean write?", "unavailable"]),
         ("writes.stalled.count==0", 1, ["did you mean writes.stale?"]),
         ("p(99)<50", 1, ["a metric and a dot", "requests"]),
-        ("write<50ms", 6, ["what of write", "p(N)", "rps"]),
+        ("write<50ms", 6, ["write needs an aggregation", "p(N)", "rps"]),
         ("write.p99<50ms", 7, ["write has no 'p99'", "p(N)"]),
         ("write.total<50ms", 7, ["write has no 'total'"]),
         ("write.p(99.99999)<50ms", 9, ["at most 4 decimals"]),

@@ -6,7 +6,7 @@ from typing import Any, cast
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.faults.log import FaultLog
+from confman_tui.faults.fault_log import FaultLog
 from confman_tui.session.events import ElectionAdvanced, Event
 from confman_tui.session.monitors.incidents import IncidentTracker
 from confman_tui.systems import CONFMAN
@@ -18,7 +18,9 @@ NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:630
 def test_each_step_of_an_election_in_progress_is_reported():
     events: list[Event] = []
     book = SimpleNamespace(stream=WriteStream(), slow=())
-    monitor = SimpleNamespace(nodes=NODES, book=book, metrics=MetricsHistory(), facts=CONFMAN.facts)
+    monitor = SimpleNamespace(
+        nodes=NODES, book=book, metrics=MetricsHistory(), facts=CONFMAN.facts, register_listeners=[]
+    )
     injector = cast(Any, SimpleNamespace(log=FaultLog(view_of(NODES, NODES))))
     tracker = IncidentTracker(cast(Any, monitor), injector, events.append, lambda: 100.0)
     tracker.on_fact(Fact(FactKind.LEADER_SERVING, 90.0, NODES[0], 6))

@@ -142,7 +142,7 @@ async def test_an_unreadable_claim_is_respected(demo, tmp_path):
         space = owner_namespace("small")
         await client.put_namespace(leader, space)
         await client.put_entry(leader, space, "owner-1", "\x1b[2Jhello")
-        with pytest.raises(LeaseHeldError, match="does not say its name"):
+        with pytest.raises(LeaseHeldError, match="an unidentified program"):
             await Lease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
         await client.delete_namespace(leader, space)
 
