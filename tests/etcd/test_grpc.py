@@ -19,8 +19,8 @@ from confman_tui.load.connection import ClientOptions
 from confman_tui.load.grpc_client import GrpcClient
 from confman_tui.systems.interface import Access, Request
 from tests.support.etcd_members import etcd_members
-from tests.support.odd_servers import free_port
 from tests.support.program import SUITE, run
+from tests.support.server_ports import server_port
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.etcd
@@ -179,7 +179,7 @@ def test_auto_keeps_the_gateway_for_the_default_scenarios_only(tmp_path):
 
 
 async def test_ports_with_only_one_protocol_are_told_apart():
-    gateway = f"http://127.0.0.1:{free_port()}"
+    gateway = f"http://127.0.0.1:{server_port()}"
     with running(1, {"listen-client-http-urls": gateway}) as cluster:
         assert (await etcd_protocols(cluster.urls, None)).lacking == {"http": cluster.urls[0]}
         assert (await etcd_protocols([gateway], None)).lacking == {"grpc": gateway}

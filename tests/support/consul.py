@@ -5,17 +5,17 @@ from __future__ import annotations
 import json
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import httpx
 import pytest
 
+from tests.support.server_ports import server_port
 from tests.support.waiting import DEADLINE_S, wait_for
 
 PROMETHEUS = {"telemetry": {"prometheus_retention_time": "1h", "disable_hostname": True}}
@@ -27,7 +27,7 @@ class Agent:
 
     def __init__(self, name: str, folder: Path, config: dict[str, Any], join: Agent | None) -> None:
         self.name = name
-        self.http_port, self.server_port, self.gossip_port = _free_ports(3)
+        self.http_port, self.server_port, self.gossip_port = (server_port() for _ in range(3))
         self.url = f"http://127.0.0.1:{self.http_port}"
         self.log = folder / f"{name}.log"
         self.config_file = folder / f"{name}.json"
@@ -171,9 +171,3 @@ def consul_cluster(
         finally:
             for agent in cluster.servers + cluster.clients:
                 agent.kill()
-
-
-def _free_ports(count: int) -> list[int]:
-    with ExitStack() as stack:
-        sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
-        return [held.getsockname()[1] for held in sockets]

@@ -1,7 +1,6 @@
 """Real etcd clusters on free loopback ports whose membership a test can change."""
 
 import shutil
-import socket
 import subprocess
 import tempfile
 from contextlib import contextmanager
@@ -10,24 +9,18 @@ from pathlib import Path
 import httpx
 import pytest
 
+from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
 
 
 class EtcdMember:
-    """Its ports are reserved until it starts."""
-
     process: "subprocess.Popen[bytes]"
 
     def __init__(self, name, folder):
         self.name, self.folder = name, folder
-        self._reserved = [socket.socket() for _ in range(2)]
-        for held in self._reserved:
-            held.bind(("127.0.0.1", 0))
-        self.url, self.peer_url = (f"http://127.0.0.1:{held.getsockname()[1]}" for held in self._reserved)
+        self.url, self.peer_url = (f"http://127.0.0.1:{server_port()}" for _ in range(2))
 
     def start(self, members, state="new"):
-        for held in self._reserved:
-            held.close()
         options = {
             "name": self.name,
             "data-dir": self.folder / self.name,

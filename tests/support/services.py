@@ -5,7 +5,6 @@ import getpass
 import os
 import shlex
 import shutil
-import socket
 import subprocess
 from contextlib import contextmanager
 from pathlib import Path
@@ -13,6 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
+from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
 
 _SERVICE = """#!/bin/sh
@@ -54,8 +54,7 @@ def sshd(folder, service):
     folder.mkdir()
     for key in ("host", "user"):
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", folder / key], check=True)
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
+    port = server_port()
     path = f"{folder}:{os.environ['PATH']}"
     _configure(folder, port, path)
     _script(folder / "ssh", f'#!/bin/sh\nexec {client} -F {folder}/ssh_config "$@"\n')
