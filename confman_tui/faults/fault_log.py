@@ -91,6 +91,10 @@ class FaultLog:
         """The faults on this node, or any, that still have to be undone."""
         return [cycle for cycle in self.open(node) if cycle.standing]
 
+    def unconfirmed(self) -> list[FaultCycle]:
+        """The kills and stops whose command succeeded without a visible effect so far: the process may yet end."""
+        return [cycle for cycle in self._watched if cycle.problem and cycle.watched(self.view.at)]
+
     def member_name(self, node: str) -> str:
         """A node's name in the cluster's member list; empty if it is not in there."""
         member = self.view.membership.member(node)

@@ -90,6 +90,21 @@ class FaultInjector:
             asks = hurts and (bool(risk) or not self.means.demo)
             return FaultPlan(node, kind, target, asks, " ".join(warnings), kind in self.means.commands, bool(risk))
 
+    def check_commands(self, kind: FaultKind, node: str) -> None:
+        """Raise FaultRefusedError if the command for this fault or its undo can't be spelled out, or could hit another
+        node: discovered members may share a host, and etcd's may share a name."""
+        for action in (kind, UNDONE_BY[kind]):
+            if action not in self.means.commands:
+                continue
+            line = self._control.describe(node, action)  # also resolves {member} while the node is still a member
+            for other in self.log.view.membership.endpoints:
+                try:
+                    shared = other != node and self._control.describe(other, action) == line
+                except FaultRefusedError:
+                    continue
+                if shared:
+                    raise FaultRefusedError(f"the command for {action} would be the same for several nodes: {line}")
+
     def prepare(self, nodes: Iterable[str]) -> None:
         """Do the slow part of a fault on these nodes ahead of time. May take some hundred ms."""
         for node in nodes:
@@ -189,9 +204,8 @@ class FaultInjector:
             raise FaultRefusedError(f"{self.name(node)}: {why}")
         if why := self._why_no_fault(kind, node) if kind in UNDONE_BY else self._why_no_undo(kind, node):
             raise FaultRefusedError(f"{self.name(node)} {why}")
-        if (undo := UNDONE_BY.get(kind)) is not None and undo in self.means.commands:
-            # Refuses a fault whose undo can't be spelled out, and resolves {member} while the node is still a member.
-            self._control.describe(node, undo)
+        if kind in UNDONE_BY:
+            self.check_commands(kind, node)
 
     def _why_no_undo(self, kind: FaultKind, node: str) -> str:
         cycles = [cycle for cycle in self.log.standing(node) if UNDONE_BY[cycle.fault.kind] is kind]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.caught_up import why_behind
+from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import NO_ANSWER_STATES
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.settings.fault_kinds import AWAY, DONE, FaultKind
@@ -18,11 +19,31 @@ def unavailable(log: FaultLog) -> dict[str, str]:
         for node in view.nodes
         if (view.leader is not None or node.state in NO_ANSWER_STATES) and (why := why_behind(view, node))
     }
+    for cycle in log.unconfirmed():
+        found.setdefault(cycle.node, f"possibly still being {DONE[cycle.fault.kind]}")
     for cycle in log.open():
         if cycle.fault.kind in AWAY:
             held = cycle.ended_at is None
             found[cycle.node] = DONE[cycle.fault.kind] if held else f"still {cycle.behind or 'recovering'}"
     return found
+
+
+def why_never_safe(membership: Membership, what: str) -> str:
+    """Why no voter may be taken away even while all are up; empty if one may. ``what`` needs that, such as ``a
+    drill``."""
+    voters, learners = len(membership.voters), len(membership.members) - len(membership.voters)
+    if voters - 1 < membership.quorum:
+        besides = f" and {learners} without a vote" * bool(learners)
+        return (
+            f"{what} needs at least three nodes that vote, and this cluster has {voters}{besides}: "
+            "a fault would remove the quorum"
+        )
+    if membership.spare_votes(membership.endpoints) < 1:
+        return (
+            f"only {membership.votes(membership.endpoints)} of {voters} voters are in --nodes, too few to be sure that "
+            "a fault leaves a quorum: list more, or use --discover"
+        )
+    return ""
 
 
 def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:

@@ -95,6 +95,27 @@ def test_a_drill_on_two_voters_and_a_learner_is_refused_before_any_write(tmp_pat
         assert "has 2 and 1 without a vote" in done.stderr
 
 
+def test_a_schedule_works_from_one_endpoint_with_discovery(cluster, tmp_path):
+    flags = ["--headless", "--scenario", "write-1u", "--duration", "3", "--nodes", cluster.urls[0], "--discover"]
+    document = document_of([*flags, "--allow-faults", "--faults", "pause node:3 @500ms for 1s"], tmp_path)
+    pause, _ = document["scenarios"][0]["faults"]
+    assert pause["node"] in cluster.urls[1:]
+    assert pause["recovered_s"] > pause["effect_s"]
+
+
+def test_faults_that_could_hit_the_wrong_node_or_the_quorum_are_refused_before_any_write(cluster, tmp_path):
+    schedule = ["--headless", "--scenario", "write-1u", "--faults", "kill follower @1s"]
+    same_host = ["--nodes", cluster.urls[0], "--discover", "--kill-cmd", "true {host}"]
+    for flags, words in (
+        (["drill", *same_host], "the same for several nodes: true 127.0.0.1"),
+        ([*schedule, *same_host], "the same for several nodes: true 127.0.0.1"),
+        ([*schedule[:-1], "pause node:1 @1s for 1s", "--nodes", ",".join(cluster.urls[:2])], "only 2 of 3 voters"),
+    ):
+        done = program.run([*flags, "--allow-faults", "--yes"], tmp_path)
+        assert (done.returncode, cluster.revision()) == (2, 1), done.stderr
+        assert words in done.stderr
+
+
 @pytest.mark.skipif(sys.platform != "linux", reason="needs several loopback addresses")
 @pytest.mark.timeout(240)
 @pytest.mark.parametrize(

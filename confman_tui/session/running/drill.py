@@ -15,11 +15,11 @@ from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault
-from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import STATE_WORDS
 from confman_tui.core.errors import EXIT_UNWRITTEN, EXIT_WORKERS, ClusterError, UsageError
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.quorum import why_never_safe
 from confman_tui.faults.report import CHECK as FAULTS
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
@@ -127,27 +127,12 @@ async def _plan(session: Session) -> DrillPlan:
         first, *_ = [await asyncio.to_thread(injector.preview, plan.kind, node) for node in targets]
     except FaultRefusedError as error:
         raise UsageError(str(error)) from None
-    _check_voters(membership)
+    if why := why_never_safe(membership, "a drill"):
+        raise UsageError(why)
     if first.needs_confirmation:
         text = f"the first {plan.kind} hits {first.node} ({first.target}). {first.warning}"
         session.notice(text.strip(), Level.WARNING if first.warning else Level.INFO)
     return plan
-
-
-def _check_voters(membership: Membership) -> None:
-    """Raise UsageError unless the voters that we can observe keep the quorum without one of them."""
-    voters, learners = len(membership.voters), len(membership.members) - len(membership.voters)
-    if voters - 1 < membership.quorum:
-        besides = f" and {learners} without a vote" * bool(learners)
-        raise UsageError(
-            f"a drill needs at least three nodes that vote, and this cluster has {voters}{besides}: "
-            "a fault would remove the quorum"
-        )
-    if membership.spare_votes(membership.endpoints) < 1:
-        raise UsageError(
-            f"only {membership.votes(membership.endpoints)} of {voters} voters are in --nodes, too few to be sure that "
-            "a fault leaves a quorum: list more, or use --discover"
-        )
 
 
 class LoadedCluster:

@@ -14,6 +14,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.fault_means import FaultMeans, Target
 from confman_tui.settings.fault_schedule import RandomFaults, Schedule, ScheduleError, check, draw, parse, written
 from confman_tui.settings.setting import DRILL
+from confman_tui.systems.members import MAX_MEMBERS
 
 
 def check_faults(settings: Settings) -> None:
@@ -26,7 +27,8 @@ def check_faults(settings: Settings) -> None:
     nodes, means = settings.demo_nodes, FaultMeans.of(vars(settings))
     if not settings.demo:
         urls = nodes_of(settings)
-        nodes = len(urls)
+        # With --discover, the schedule is checked again once the members are known.
+        nodes = MAX_MEMBERS if settings.discover else len(urls)
         _check_commands(settings, means, urls)
     if settings.faults is None:
         return

@@ -4,13 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from confman_tui.core.errors import UsageError
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.quorum import why_never_safe
 from confman_tui.load.open_files import allow
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.events import Level
 from confman_tui.session.monitors.streams import planned_streams
 from confman_tui.session.running.runs import planned_writes, schedule_of
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import LINKS, FaultKind
+from confman_tui.settings.fault_kinds import AWAY, LINKS, FaultKind
+from confman_tui.settings.fault_schedule import MAJORITY, Schedule
 from confman_tui.workloads.data.space import stored_bytes
 from confman_tui.workloads.streams.calls import stream_connections
 from confman_tui.workloads.support import check_workload
@@ -41,7 +46,9 @@ async def preflight(
         # remote workers raise their own limit
         if settings.workers or not settings.expect_workers:
             allow(plan.users, len(cluster.monitor.nodes), settings.workers + settings.expect_workers)
-        faults = [step.kind for step in schedule_of(session, plan)] if scheduled and fault is None else [fault]
+        schedule = schedule_of(session, plan) if scheduled and fault is None else ()
+        _check_schedule(cluster.incidents.injector, schedule)
+        faults = [fault, *(step.kind for step in schedule)]
         if (limit := cluster.connection_limit) is not None:
             stalls = not _STALLING.isdisjoint(faults)
             warnings[limit.check(plan, len(cluster.monitor.view.ready), stalls=stalls, beside=beside)] = None
@@ -49,6 +56,26 @@ async def preflight(
         await _check_quota(session, [plan for plan in plans if not plan.workload.read_only])
     for warning in filter(None, warnings):
         session.notice(warning, Level.WARNING)
+
+
+def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
+    """Refuse now what would be skipped during the run, whatever happens until then."""
+    membership = injector.log.view.membership
+    voters = [url for url in membership.endpoints if membership.votes([url])]
+    for step in schedule:
+        targets = voters if step.number is None else [membership.endpoints[step.number - 1]]
+        try:
+            for node in targets if step.kind is not None else ():
+                injector.check_commands(FaultKind(step.verb), node)
+        except FaultRefusedError as error:
+            raise UsageError(f"--faults: '{step}': {error}") from None
+    # Later steps may overlap with this one, and so ask for the loss of the quorum.
+    first = next((step for step in schedule if step.kind in AWAY), None)
+    if first is None or first.target == MAJORITY:
+        return
+    hits_voter = first.number is None or membership.endpoints[first.number - 1] in voters
+    if hits_voter and (why := why_never_safe(membership, "it")):
+        raise UsageError(f"--faults: '{first}': {why}; to lose the quorum on purpose, use the target {MAJORITY}")
 
 
 async def _check_quota(session: Session, writing: Sequence[RunPlan]) -> None:

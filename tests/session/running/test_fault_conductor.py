@@ -182,3 +182,10 @@ def test_steps_that_do_not_overlap_never_remove_the_quorum(asked, kill, stop, re
     assert host.most_down <= 1
     assert (finding.exit_code == 4) == bool(host.down)
     assert finding.exit_code or len(host.faults) == len(asked)
+
+
+def test_a_kill_that_may_still_strike_counts_against_the_quorum():
+    host = commanded(kill=Command(0.1, 9.0))
+    finding, _ = conducted("kill node:2 @1s for 2s; pause node:3 @7s for 6s", host)
+    assert (host.most_down, host.down, finding.exit_code) == (1, {}, 11)
+    assert ":6200 is possibly still being killed" in finding.summary
