@@ -295,7 +295,11 @@ class ConfmanClient:
         """The cluster's members according to one node; None if the system does not list them."""
         if not isinstance(self.system, ListsMembers):
             return None
-        answer = await self._ask(node, self.system.members_request, limit=bounds.HEALTH_BYTES)
+        answer = await self.invoke(node, self.system.members_request, bounds.HEALTH_BYTES)
+        if answer.outcome.meaning is Meaning.FORBIDDEN:
+            raise KeyReadOnlyError(f"{answer.outcome.text}: it needs {self.system.members_permission}")
+        if answer.outcome.meaning is not Meaning.DONE:
+            raise self._error_of(answer)
         with _naming_in_errors(node, self.system):
             listed = self.system.members(answer.body)
         if len(listed.members) > MAX_MEMBERS or not any(member.voter for member in listed.members):

@@ -48,6 +48,8 @@ class Watched:
         match news:
             case ClusterView(leader=None) if any(node.state is NodeState.UNKNOWN for node in news.nodes):
                 pass  # the leader may not have been asked yet
+            case ClusterView(leader=None) if not self.ever_led and _names_unlisted_leader(news):
+                pass  # the next poll confirms it
             case ClusterView(leader=None) if self._without_since is None:
                 led = self.view.leader if self.view is not None else None
                 lost = (node.since for node in news.nodes if node.node == led and node.state is not NodeState.LEADER)
@@ -82,3 +84,8 @@ class Watched:
     def answers(self) -> Mapping[str, bool]:
         """Whether each node answers, by base URL."""
         return {node.node: node.state not in NO_ANSWER_STATES for node in self.view.present} if self.view else {}
+
+
+def _names_unlisted_leader(view: ClusterView) -> bool:
+    """Such a leader has a label instead of a URL."""
+    return any(node.ready and node.names_leader and "://" not in node.names_leader for node in view.nodes)

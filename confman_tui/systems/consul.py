@@ -52,6 +52,7 @@ _TRUE: Final = b"true"
 _LEADER: Final = Request("GET", "/v1/status/leader")
 _SERVERS: Final = Request("GET", "/v1/operator/raft/configuration?stale")
 _SERVER_ID: Final = re.compile(r" ID:(\S+)")
+_STATUS_NEEDS: Final = "it needs a token with agent:read (--api-key or CONFMAN_BENCH_API_KEY)"
 _AGENT_RETRIES: Final = 4
 _REMEMBERED_POLLS: Final = 40
 """After so many polls without a change, term and vote are asked for again."""
@@ -116,6 +117,7 @@ class Consul:
     progress_request = Request("GET", "/v1/agent/self")
     members_request = _SERVERS
     members_rejoin = True
+    members_permission = "a token with operator:read"
     liveness_request = Request("GET", "/v1/operator/autopilot/health")
     failed_members = staticmethod(consul_health.failed_servers)
     metrics = Metrics(
@@ -154,7 +156,9 @@ class Consul:
         except (ValueError, KeyError, TypeError, RecursionError):
             outcome = self.outcome(code, body)
             if outcome.meaning in UNKNOWN_CLIENT:
-                raise StatusError(f"refuses to tell its status: {self.facts.explain(outcome)}", foreign=False) from None
+                denied = outcome.meaning is Meaning.FORBIDDEN
+                reason = f"{outcome.text}; {_STATUS_NEEDS}" if denied else self.facts.explain(outcome)
+                raise StatusError(f"refuses to tell its status: {reason}", foreign=False) from None
             raise StatusError(described(code, body), foreign=True) from None
         if not (isinstance(term, str) and term.isascii() and term.isdigit() and len(term) < 20):
             raise StatusError(f"term {line(json.dumps(term), 40)} is not an integer", foreign=False)

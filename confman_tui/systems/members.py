@@ -62,6 +62,8 @@ class ListsMembers(Protocol):
     """Served from the node's own state, so that it works without a leader."""
     members_rejoin: bool
     """Whether a removed member comes back by itself when its process does."""
+    members_permission: str
+    """What a client needs for `members_request`, for the message if it is denied."""
 
     def members(self, body: bytes) -> MemberList:
         """Parse the body of a 200. Raises ValueError, KeyError or TypeError if it is malformed."""

@@ -27,6 +27,7 @@ def tracker():
     ("members", "state", "tolerates"),
     [
         ("L", "healthy", 0),
+        ("l", "degraded", 0),
         ("Lf", "healthy", 0),
         ("Lx", "unavailable", 0),
         ("Lff", "healthy", 1),
@@ -119,3 +120,11 @@ def test_counters_do_not_decrease_when_later_evidence_corrects_them():
         assert counters() == before
     finally:
         endpoint.close()
+
+
+def test_a_watch_through_a_follower_begins_without_a_leaderless_period():
+    watched, unconfirmed = Watched(), view_of("f??", 100.0)
+    unconfirmed = replace(unconfirmed, nodes=(replace(unconfirmed.nodes[0], names_leader="n2"),))
+    watched.take(unconfirmed)
+    watched.take(replace(unconfirmed, at=100.25, leader="n2", leader_since=100.25))
+    assert (watched.ever_led, watched.without_leader_s(101.0)) == (True, 0.0)

@@ -1,11 +1,13 @@
 """`status` on real Consul."""
 
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from tests.support.consul import consul_cluster
 from tests.support.health import status_of
+from tests.support.program import run
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.consul
@@ -41,3 +43,26 @@ def test_missing_metrics_and_a_dead_server_seen_through_a_client_agent(tmp_path)
             code, status = status_of(endpoints, tmp_path)
             assert (code, status["health"]) == (14, "degraded")
             assert dead.name in [member["name"] for member in status["members"] if member["role"] == "down"]
+
+
+def test_each_missing_permission_is_named(tmp_path):
+    root = str(uuid.uuid4())
+    acl = {"enabled": True, "default_policy": "deny", "tokens": {"master": root}}
+    with consul_cluster(1, config={"acl": acl}, token=root) as cluster:
+
+        def create(kind, **body):
+            return cluster.http.put(f"{cluster.urls[0]}/v1/acl/{kind}", json=body).raise_for_status().json()
+
+        policy = create("policy", Name="agent", Rules='agent_prefix "" { policy = "read" }')
+        token = create("token", Policies=[{"ID": policy["ID"]}])["SecretID"]
+        anonymous = run(["status", *cluster.flags], tmp_path)
+        limited = run(["status", *cluster.flags], tmp_path, CONFMAN_BENCH_API_KEY=token)
+    assert (anonymous.returncode, limited.returncode) == (3, 0)
+    assert "it needs a token with agent:read" in anonymous.stderr
+    assert "it needs a token with operator:read" in limited.stderr
+
+
+def test_a_port_that_is_not_the_api_is_explained(consul, tmp_path):
+    done = run(["status", "--nodes", f"127.0.0.1:{consul.servers[0].server_port}"], tmp_path)
+    assert done.returncode == 3
+    assert "it is not a client port" in done.stderr

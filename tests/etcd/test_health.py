@@ -1,5 +1,6 @@
 """`status` and `watch` on real etcd."""
 
+import json
 import signal
 from base64 import b64encode
 from contextlib import contextmanager
@@ -10,6 +11,7 @@ import pytest
 from confman_tui.demo.etcd import EtcdCluster
 from tests.support.health import events_of, status_of
 from tests.support.program import StartedProgram, run
+from tests.support.streams import findings, running
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.etcd
@@ -101,3 +103,15 @@ def test_nospace_fails_a_watch_even_after_it_was_disarmed(cluster, tmp_path):
     for name, expected in (("junit", '<failure message="NOSPACE'), ("html", "blocks all writes")):
         run(["report", "latest", "--format", name, "-o", name], tmp_path)
         assert expected in (tmp_path / name).read_text()
+
+
+def test_a_run_that_saw_nospace_does_not_simply_pass(cluster, tmp_path):
+    first = cluster.urls[0]
+    member = post(first, "maintenance/status")["header"]["member_id"]
+    flags = ["--scenario", "write-1u", "--payload", "16", "--duration", "4", "--nodes", ",".join(cluster.urls)]
+    with running(["--headless", *flags], tmp_path) as program:
+        program.wait_said(" req/s")
+        post(first, "maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=member)
+        assert findings(program)["alarms"]["status"] == "warning"
+    (row,) = json.loads(program.output.read_text())["scenarios"]
+    assert (row["state"], row["reasons"][0]["word"]) == ("marked", "NOSPACE alarm")

@@ -7,6 +7,7 @@ from contextlib import contextmanager
 import pytest
 
 from tests.support.etcd_members import etcd_members
+from tests.support.health import status_of
 from tests.support.program import SUITE, StartedProgram, run
 from tests.support.waiting import wait_for
 
@@ -106,6 +107,8 @@ def test_a_learner_gets_no_load(tmp_path):
         flags = [*BENCH, "--scenario", "mixed-10u", "--duration", "1s", "--check-reads"]
         done = run([*flags, "--nodes", f"{learner.url},{voter.url}"], tmp_path)
         alone = run([*flags, "--nodes", learner.url], tmp_path)
+        code, status = status_of([learner.url], tmp_path)
+    assert (code, status["health"], status["findings"][0]["kind"]) == (14, "degraded", "not_observed")
     assert done.returncode == 0, done.stderr
     (row,) = json.loads(done.stdout)["scenarios"]
     assert (row["failures"], list(row["per_node"])) == (0, [voter.url])

@@ -30,3 +30,11 @@ def test_exit_codes_with_nodes_down(demo, tmp_path):
 def test_a_demo_setting_meant_for_benchmarks_does_not_make_it_healthy(tmp_path):
     done = run(["status"], tmp_path, CONFMAN_BENCH_DEMO="true", CONFMAN_BENCH_NODES=f"127.0.0.1:{free_port()}")
     assert done.returncode == 3, done.stderr
+
+
+@pytest.mark.parametrize("command", ["status", "watch --headless --for 1s"])
+def test_ignored_variables_are_mentioned_when_nothing_responds(tmp_path, command):
+    dead = f"127.0.0.1:{free_port()}"
+    done = run([*command.split(), "--nodes", dead], tmp_path, ETCDCTL_ENDPOINTS=dead)
+    assert done.returncode == 3
+    assert "--from-env would use ETCDCTL_ENDPOINTS" in done.stderr

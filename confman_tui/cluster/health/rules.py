@@ -29,7 +29,11 @@ def check_quorum(members: Sequence[MemberHealth], quorum: int, *, has_leader: bo
     voters = [member for member in members if member.voter]
     down = sum(member.role is Role.DOWN for member in voters)
     not_ready = sum(member.role is Role.NOT_READY for member in voters)
-    if len(voters) - down < quorum:
+    if not voters:
+        # An etcd learner lists no members, and keeps naming a leader that is gone.
+        text = "no voter is observed, so the quorum is unknown"
+        yield HealthFinding(Problem.NOT_OBSERVED, Severity.DEGRADED, text, "Add a voter to --nodes.")
+    elif len(voters) - down < quorum:
         text = f"no quorum ({down} of {len(voters)} voters down, {quorum} needed)"
         advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
         yield HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.counters import read_counters
 from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.registry import run_checks
@@ -47,7 +48,7 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         log.extend(await read_counters(cluster.client, requests, run.plan.key_space))
     # checks may compute for seconds, which must not block the session
     findings = await asyncio.to_thread(run_checks, history)
-    findings += filter(None, [run.faults.finding(run.account.elections)])
+    findings += filter(None, [run.faults.finding(run.account.elections), alarms_finding(run.account.watched.health)])
     reads = None
     if has_registers:
         reads, finding = await asyncio.to_thread(check_reads, history, strict=session.settings.check_reads == "strict")

@@ -22,15 +22,20 @@ LOGIN_WITHIN_S = 2.0
 """A login without a leader hangs for longer."""
 
 
+def ignored_variables(settings: Settings) -> str:
+    """A clause that mentions ``--from-env`` if variables of etcdctl or consul were ignored; empty otherwise."""
+    names = () if settings.from_env or settings.demo else variables_set(os.environ)
+    return f"; --from-env would use {', '.join(names)}" if names else ""
+
+
 @contextmanager
 def environment_hint(settings: Settings) -> Iterator[None]:
-    """Add to a ClusterError that ``--from-env`` exists, if variables of etcdctl or consul were ignored."""
+    """Add `ignored_variables` to a ClusterError."""
     try:
         yield
     except ClusterError as error:
-        names = () if settings.from_env or settings.demo else variables_set(os.environ)
-        if names and "--from-env" not in str(error):
-            error.args = (f"{error}; --from-env would use {', '.join(names)}",)
+        if (hint := ignored_variables(settings)) and "--from-env" not in str(error):
+            error.args = (f"{error}{hint}",)
         raise
 
 

@@ -44,7 +44,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.fault_kinds import HURTING, FaultKind
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.scenarios import Reads
-from confman_tui.settings.setting import MONITORING, WATCH
+from confman_tui.settings.setting import MONITORING
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.interface import System
 
@@ -263,7 +263,7 @@ class Connection:
         await self.monitor.start()
         self.watch.start()
         await self.monitor.wait_all_polled(FIRST_POLLS_S)
-        await require_one_cluster(self.monitor, writing=self._settings.command != WATCH)
+        await require_one_cluster(self.monitor, writing=self._settings.command not in MONITORING)
         await self._refuse_wrong_endpoints()
         if self.monitor.answering():
             for text in limitations(self.monitor.membership, discover=self._settings.discover):

@@ -14,6 +14,7 @@ from confman_tui.results.files.health_json import health_document
 from confman_tui.results.formatting import iso, wrapped
 from confman_tui.results.tables.health_tables import findings_table, health_headline, members_table
 from confman_tui.session.session import Session
+from confman_tui.session.target.connect_errors import ignored_variables, why_no_leader
 from confman_tui.session.target.connection import Connection
 from confman_tui.session.watch.unlisted import UnlistedMembers
 
@@ -36,7 +37,8 @@ async def print_status(session: Session) -> None:
         about = {"system": cluster.found.title if responds else None, "cluster_id": view.membership.cluster_id or None}
         write_result(json.dumps({"at": iso(health.at), **about, **health_document(health)}, indent=2))
     if not responds:
-        raise ClusterError(f"no endpoint reports its status: {cluster.monitor.describe()}")
+        more = await why_no_leader(settings, cluster.system, view) + ignored_variables(settings)
+        raise ClusterError(f"no endpoint reports its status: {cluster.monitor.describe()}{more}")
     if not settings.json:
         write_result(status_text(health, get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize))
     if health.state is not Health.HEALTHY:

@@ -21,6 +21,7 @@ from confman_tui.results.verdict import THRESHOLD_FAILED, Verdict, in_order
 from confman_tui.results.watch_words import watch_headline
 from confman_tui.session.events import ClusterChanged, ElectionMeasured, Event, FactObserved, HealthChanged, Sink
 from confman_tui.session.session import CLEAN_WITHIN_S, Session
+from confman_tui.session.target.connect_errors import ignored_variables
 from confman_tui.session.target.connection import MakeDemo
 from confman_tui.session.watch.unlisted import UnlistedMembers
 from confman_tui.settings import Settings
@@ -102,7 +103,8 @@ class WatchSession(Session):
     def _broken(self) -> Iterator[ExitReason]:
         # a cluster that is gone holds no elections, and must not pass for that
         if self.cluster.monitor.view.leader is None and (for_watch(self.settings) or not self.watched.ever_led):
-            yield ExitReason(EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe()}", "no leader")
+            hint = "" if self.watched.ever_led else ignored_variables(self.settings)
+            yield ExitReason(EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe()}{hint}", "no leader")
         elections = self.cluster.incidents.elections
         for threshold in for_watch(self.settings):
             value = election_figure(threshold, elections)

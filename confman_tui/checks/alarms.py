@@ -1,0 +1,19 @@
+"""The finding on alarms that blocked writes during a run."""
+
+from __future__ import annotations
+
+from confman_tui.cluster.health.model import Problem, Severity
+from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.history.finding import Finding, Status
+
+CHECK = "alarms"
+
+
+def alarms_finding(health: HealthRecord) -> Finding | None:
+    """A warning that shows in the verdict, because the results are not those of a working cluster. Like failed
+    requests, it fails a run only through a threshold."""
+    seen = [one.finding for one in health.seen]
+    alarms = [one for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
+    if not alarms:
+        return None
+    return Finding(CHECK, Status.WARNING, "; ".join(one.text for one in alarms), brief=f"{alarms[0].subject} alarm")
