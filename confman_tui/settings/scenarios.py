@@ -6,7 +6,7 @@ The first five are those of the original Confman suite; ``write-stress-10u`` is 
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, fields, replace
 from enum import StrEnum
 
 from confman_tui.settings.workload import Distribution, OperationKind, Workload
@@ -59,7 +59,7 @@ SWEPT = ("read-1u", "write-1u")
 """The scenarios that a sweep measures at each number of entries. Reads come first, since they add no entries."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, init=False)
 class Scenario:
     """One scenario of the catalogue. A new one needs no change elsewhere."""
 
@@ -74,6 +74,29 @@ class Scenario:
     """One of the original suite's five, which ``all`` runs in turn."""
     rate: float | None = None
     """Requests per second of an open loop, unless ``--rate`` is given. None: closed loop."""
+
+    def __init__(
+        self,
+        key: str,
+        name: str,
+        users: int,
+        duration_s: float,
+        target: Target,
+        write_share: float | None = None,
+        wait_s: tuple[float, float] | None = None,
+        in_suite: bool = False,
+        *,
+        workload: Workload | None = None,
+        rate: float | None = None,
+    ) -> None:
+        """``write_share`` and ``wait_s`` are short for a ``workload`` of gets and puts with that think time."""
+        if workload is None or write_share is not None:
+            workload = Workload.put_get(write_share or 0.0, workload.think_s if workload else (0.0, 0.0))
+        if wait_s is not None:
+            workload = replace(workload, think_s=wait_s)
+        values = (key, name, users, duration_s, target, workload, in_suite, rate)
+        for field, value in zip(fields(self), values, strict=True):
+            object.__setattr__(self, field.name, value)
 
     @property
     def write_share(self) -> float:
@@ -93,15 +116,15 @@ class Scenario:
 _PACED_PUTS = ({OperationKind.PUT: 1.0}, (0.05, 0.1))
 _COUNTERS = Workload({OperationKind.CAS: 1.0}, (0.01, 0.05), keys=2)
 CATALOGUE: tuple[Scenario, ...] = (
-    Scenario("1", "write-1u", 1, 15.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=True),
-    Scenario("2", "write-10u", 10, 15.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=True),
-    Scenario("3", "read-1u", 1, 15.0, Target.ANY, Workload.put_get(0.0), in_suite=True),
-    Scenario("4", "read-10u", 10, 15.0, Target.ANY, Workload.put_get(0.0), in_suite=True),
-    Scenario("5", "mixed-10u", 10, 30.0, Target.ANY, Workload.put_get(0.2, (0.01, 0.05)), in_suite=True),
-    Scenario("6", "write-stress-10u", 10, 15.0, Target.LEADER, Workload.put_get(1.0), in_suite=False),
-    Scenario("7", "cas-10u", 10, 15.0, Target.LEADER, _COUNTERS, in_suite=False),
-    Scenario("8", "watch-10u", 10, 15.0, Target.LEADER, Workload(*_PACED_PUTS, watchers=10), in_suite=False),
-    Scenario("9", "lease-10u", 10, 15.0, Target.LEADER, Workload(*_PACED_PUTS, leases=10), in_suite=False),
+    Scenario("1", "write-1u", 1, 15.0, Target.LEADER, 1.0, (0.05, 0.1), in_suite=True),
+    Scenario("2", "write-10u", 10, 15.0, Target.LEADER, 1.0, (0.05, 0.1), in_suite=True),
+    Scenario("3", "read-1u", 1, 15.0, Target.ANY, 0.0, (0.0, 0.0), in_suite=True),
+    Scenario("4", "read-10u", 10, 15.0, Target.ANY, 0.0, (0.0, 0.0), in_suite=True),
+    Scenario("5", "mixed-10u", 10, 30.0, Target.ANY, 0.2, (0.01, 0.05), in_suite=True),
+    Scenario("6", "write-stress-10u", 10, 15.0, Target.LEADER, 1.0, (0.0, 0.0), in_suite=False),
+    Scenario("7", "cas-10u", 10, 15.0, Target.LEADER, workload=_COUNTERS),
+    Scenario("8", "watch-10u", 10, 15.0, Target.LEADER, workload=Workload(*_PACED_PUTS, watchers=10)),
+    Scenario("9", "lease-10u", 10, 15.0, Target.LEADER, workload=Workload(*_PACED_PUTS, leases=10)),
 )
 STREAM_PER_USER = ("watch-10u", "lease-10u")
 """The scenarios that have as many watchers or leases as users."""
@@ -114,7 +137,7 @@ WORKLOAD_KEY = "0"
 def custom(workload: Workload, users: int = 10, duration_s: float = 30.0, rate: float | None = None) -> Scenario:
     """The scenario of a workload file or a preset."""
     target = Target.LEADER if workload.write_share == 1 else Target.ANY
-    return Scenario(WORKLOAD_KEY, workload.name, users, duration_s, target, workload, in_suite=False, rate=rate)
+    return Scenario(WORKLOAD_KEY, workload.name, users, duration_s, target, workload=workload, rate=rate)
 
 
 def _ycsb(name: str, reads: float, updates: float) -> Scenario:

@@ -12,11 +12,10 @@ from confman_tui.results.model import ScenarioResult, ThresholdResult
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.settings.scenarios import PRESETS, Scenario, Target, custom
-from confman_tui.settings.workload import Workload
 from confman_tui.tui.charts.latency_classes import LatencyClasses
 from confman_tui.tui.text import clean
 
-DRILL = Scenario("e", "drill", 10, 0.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=False)
+DRILL = Scenario("e", "drill", 10, 0.0, Target.LEADER, 1.0, (0.05, 0.1))
 """The load of an election drill, shown as a row while the drill is running."""
 
 

@@ -1,0 +1,47 @@
+"""Code that was written against a release's manual still imports and runs."""
+
+import subprocess
+import sys
+from dataclasses import replace
+from importlib import import_module
+
+import pytest
+
+from confman_tui.settings.scenarios import Scenario, Target
+from confman_tui.settings.workload import Workload
+
+NAMED = """
+cli:main headless cluster.faults.control:FaultRefusedError cluster.light_transport cluster.polling cluster.watch_mode
+cluster.observer.client demo.supervisor load.users:ConfmanUser load.users:WriteUser load.targets load.recorder
+session.cpu_monitor settings.fault_kinds:FaultKind settings.fault_kinds:DONE settings.scenarios:CATALOGUE
+systems:SYSTEMS systems.consul systems.interface:System systems.interface:Outcome results.graphs.model:Graph
+results.graphs.of_series:series_graphs results.tables.model:Table results.reports.building
+results.reports.drawing:picture tui.screens.fault tui.screens.sheet:Sheet
+"""
+
+
+@pytest.mark.heavy
+def test_all_can_be_imported():
+    """In a process of its own, since Locust patches the standard library."""
+    names = sorted((f"confman_tui.{name}" for name in NAMED.split()), key=lambda name: ".load." not in name)
+    code = "import pkgutil, sys; list(map(pkgutil.resolve_name, sys.argv[1:]))"
+    done = subprocess.run([sys.executable, "-c", code, *names], capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+
+
+def test_old_and_new_names_give_one_module():
+    from confman_tui.cluster.faults import control as old
+
+    from confman_tui.faults import control
+
+    assert old is control is import_module("confman_tui.cluster.faults.control")
+    assert control.__spec__.name == "confman_tui.faults.control"
+    with pytest.raises(ModuleNotFoundError):
+        import_module("confman_tui.cluster.faults.never_existed")
+
+
+def test_the_recipe_for_a_scenario_of_0_2_0():
+    scenario = Scenario("7", "mixed-50u", 50, 30.0, Target.ANY, 0.5, (0.01, 0.05), in_suite=False)
+    assert scenario.workload == Workload.put_get(0.5, (0.01, 0.05))
+    changed = replace(scenario, write_share=1.0, users=5)
+    assert (changed.write_share, changed.wait_s, changed.users) == (1.0, (0.01, 0.05), 5)
