@@ -20,15 +20,12 @@ from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.states import FactKind
 from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.clock import now
+from confman_tui.core.errors import ExitReason
 from confman_tui.core.streams import write_result
 from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.files.summary import json_document
-from confman_tui.results.formatting import wrapped
-from confman_tui.results.headline import headline
-from confman_tui.results.tables.drill_table import drill_table
-from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.series_table import series_table
+from confman_tui.results.printed_summary import drill_summary, runs_summary
 from confman_tui.session.event_text import EventLine, Topic, line_of
 from confman_tui.session.events import (
     DrillEnded,
@@ -51,6 +48,7 @@ from confman_tui.session.running.capacity_search import run_capacity as search_c
 from confman_tui.session.running.drill import run_drill as run_session_drill
 from confman_tui.session.running.series import run_series
 from confman_tui.session.running.series import run_sweep as run_session_sweep
+from confman_tui.session.saving.run_recorder import INTERRUPTED
 from confman_tui.session.session import Session
 from confman_tui.session.target.connection import MakeDemo
 from confman_tui.session.target.leftovers import in_use, nothing_to_remove
@@ -262,26 +260,26 @@ def _write_reports(settings: Settings, began: float, reasons: ExitReasons, print
 
 async def _with_results(session: Session, settings: Settings, measure: Callable[[], Awaitable[object]]) -> None:
     """Open the session, measure, and always print the results so far, as JSON or tables."""
+    aborted: list[ExitReason] = []
     try:
         await session.open()
         try:
             await measure()
         finally:
             await session.read_late()
+    except Exception as error:
+        code = error.exit_code if isinstance(error, errors.ConfmanTuiError) else errors.EXIT_CRASH
+        aborted += [] if isinstance(error, StoppedError) else [ExitReason(code, str(error), "aborted")]
+        raise
     finally:
         results, series = session.results, session.series
         if settings.json:
             documents = [series_document(ended) for ended in series]
             document = json_document(session.cluster_summary(), settings.tier, results, series=documents)
             write_result(json.dumps(document, indent=2))
-        else:
-            tables = [results_table(results)] if results else []
-            tables += [series_table(ended) for ended in series]
-            several = len(results) + len(series) > 1
-            first = [headline(one, one.name if several else "") for one in results]
-            first += [headline(one, ", ".join(one.scenarios) if several else "") for one in series]
-            if tables:
-                write_result("\n\n".join(["\n".join(map(wrapped, first)), *tables]))
+        elif results or series:
+            others = [*aborted, *session.exit_reasons, *[INTERRUPTED] * session.interrupted]
+            write_result(runs_summary(results, series, others, verbose=settings.verbose))
     if not (session.results or session.series):
         session.exit_reasons.add(errors.EXIT_NO_SUCCESS, "nothing was run")
 
@@ -328,8 +326,7 @@ def run_drill(settings: Settings, make_demo: MakeDemo) -> int:
         if settings.json:
             write_result(json.dumps(drill_document(ended, session.cluster_summary(), settings.tier), indent=2))
         else:
-            remarks = session.drill_load.remarks if session.drill_load is not None else ()
-            write_result("\n".join([wrapped(headline(ended)), "", drill_table(ended), *map(wrapped, remarks)]))
+            write_result(drill_summary(ended, session.drill_load, verbose=settings.verbose))
 
     return _run(settings, make_demo, work)
 

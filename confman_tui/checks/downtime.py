@@ -12,6 +12,6 @@ CHECK = "write downtime"
 def downtime_finding(outages_s: Sequence[float]) -> Finding:
     """``outages_s``: the length of each period in which the cluster accepted no write."""
     count, longest = len(outages_s), max(outages_s, default=0.0)
-    summary = f"{longest:.2f} s" + f" max, {sum(outages_s):.2f} s in {count:,} outages" * (count > 1)
+    summary = f"{longest:.2f} s" + f" max, {sum(outages_s):.2f} s total in {count:,} outages" * (count > 1)
     status = Status.WARNING if count else Status.PASSED
     return Finding(CHECK, status, summary if count else "none", metrics={"outages": count, "max_s": longest})

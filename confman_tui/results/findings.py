@@ -10,12 +10,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from confman_tui.checks.client_stall import stall_finding
+from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.downtime import downtime_finding
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import reads_finding
 from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
 from confman_tui.history.finding import Finding, worst_of_each
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.statistics.repeats import added_reads, added_verdicts
 
 Ended = ScenarioResult | DrillEnded | Series
@@ -41,6 +43,10 @@ def _derived(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
     if any(run.outages or (run.watch and run.outcome.writes_ok) for run in scenarios):
         yield downtime_finding([outage.seconds for run in scenarios for outage in run.outages])
+    for drill in (run for run in runs if isinstance(run, DrillEnded)):
+        # with --max-unavailable, the drill has a finding of its own
+        if (gaps := downtimes(drill.rounds)) and all(one.check != DOWNTIME for one in drill.findings):
+            yield downtime_finding([gap for gap in gaps if gap])
     if stalls := [run.stall for run in runs if run.stall]:
         yield stall_finding(max(stalls))
 

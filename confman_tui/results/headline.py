@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.core.errors import EXIT_OK, ExitReason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import milliseconds, rate, seconds
@@ -16,7 +17,7 @@ from confman_tui.results.statistics.drill_rounds import summary_of
 from confman_tui.results.statistics.repeats import added_verdicts, runs_of, typical
 from confman_tui.results.tables.model import Tone
 from confman_tui.results.tables.series_table import verdict_of as shape_of
-from confman_tui.results.verdict import State, Verdict, label_of, verdict_of
+from confman_tui.results.verdict import State, Verdict, in_order, label_of, verdict_of
 from confman_tui.settings.fault_kinds import DONE
 
 TONES: dict[State, Tone] = {
@@ -33,6 +34,23 @@ def headline(ended: ScenarioResult | DrillEnded | Series, name: str = "") -> str
     writes lost``; ``name``: what ran, if several things did."""
     said = ", ".join(figures_of(ended))
     return f"{f'{name} ' if name else ''}{opening(verdict_of(ended))}{': ' if said else ''}{said}"
+
+
+def overall_headline(results: Sequence[ScenarioResult], others: Sequence[ExitReason] = ()) -> str:
+    """One verdict on scenarios that ran in turn. It is no better than any of theirs, nor than ``others``."""
+    own = {one.name: verdict_of(one) for one in results}
+    reasons = [reason for one in results for reason in verdict_of(one).reasons]
+    codes = {reason.code for reason in reasons}
+    verdict = in_order([*reasons, *(reason for reason in others if reason.code not in codes)])
+    if len(results) == 1 and verdict.exit_code in (*codes, EXIT_OK):
+        return headline(results[0])
+    names = ", ".join(name for name, one in own.items() if verdict.exit_code and one.why == verdict.why)
+    said = [f"{len(results)} scenario{'s' * (len(results) != 1)}"]
+    runs = [run for one in results for run in runs_of(one)]
+    if failures := sum(run.failures for run in runs):
+        said.append(f"{failures:,} of {sum(run.requests for run in runs):,} requests failed")
+    said += [*_totals(list(results)), *_violations(verdict, *results)]
+    return f"{opening(verdict).removesuffix(')') + f' in {names})' if names else opening(verdict)}: {', '.join(said)}"
 
 
 def opening(verdict: Verdict) -> str:
@@ -66,12 +84,15 @@ def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
             yield found.sentence
         case Series():
             yield from shape_of(ended)
-            results = [result for point in ended.points for result in point.results]
-            if outages := [outage.seconds for result in results for outage in result.outages]:
-                yield f"write downtime max {seconds(max(outages))}"
-            yield from _stall(results)
-            yield from _kept(added_verdicts(one.verification for point in ended.points for one in point.results))
-    yield from _violations(ended)
+            yield from _totals([result for point in ended.points for result in point.results])
+    yield from _violations(verdict_of(ended), ended)
+
+
+def _totals(results: list[ScenarioResult]) -> Iterator[str]:
+    if outages := [outage.seconds for result in results for outage in result.outages]:
+        yield f"write downtime max {seconds(max(outages))}"
+    yield from _stall(results)
+    yield from _kept(added_verdicts(one.verification for one in results))
 
 
 def _unrest(result: ScenarioResult) -> Iterator[str]:
@@ -92,11 +113,10 @@ def _cause(election: Election) -> str:
     return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else cause.words
 
 
-def _violations(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
+def _violations(verdict: Verdict, *ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
     """What the checks found besides the verdict's first reason, which must not hide it."""
-    why = verdict_of(ended).why
-    for finding in findings_of(ended):
-        if finding.brief and finding.brief == why:
+    for finding in findings_of(*ended):
+        if finding.brief and finding.brief == verdict.why:
             continue
         if finding.check == READS and finding.summary.startswith("not linearizable"):
             yield "reads not linearizable"

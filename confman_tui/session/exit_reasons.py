@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_ORDER, EXIT_UNWRITTEN, ExitReason, exit_code_of
 from confman_tui.results.late_phantoms import late_reason
@@ -27,6 +27,9 @@ class ExitReasons:
     def code(self) -> int:
         """The program's exit code according to the reasons so far."""
         return exit_code_of(self._reasons)
+
+    def __iter__(self) -> Iterator[ExitReason]:
+        return iter(tuple(self._reasons))
 
     def join(self, other: ExitReasons) -> None:
         """Add the reasons of another object, which another thread may still change."""

@@ -132,7 +132,8 @@ ASKS: list[Ask] = [
     ),
     lambda client, node: poll_once((node,), deadline_s=LIMIT_S),
     lambda client, node: client.status(node),
-    lambda client, node: client.space_left(node),
+    lambda client, node: client.database(node),
+    lambda client, node: client.members(node),
     _each,
     _remember,
 ]

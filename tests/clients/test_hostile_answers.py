@@ -128,7 +128,7 @@ async def test_a_namespace_that_grows_without_an_end_is_not_kept(monkeypatch):
 async def test_compressed_answers_are_refused(ask):
     """One MB of gzip stands for a thousand: 0.85 GB were held for a while."""
     async with hostile(bomb()) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client:
-        with pytest.raises(NotConfmanError, match=r"answers compressed \(gzip\)"):
+        with pytest.raises(NotConfmanError, match=r"compressed response \(gzip\)"):
             await ask(client, node.url)
 
 

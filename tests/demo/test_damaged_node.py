@@ -121,9 +121,9 @@ def test_a_damaged_majority_is_one_sentence(tmp_path):
 
 @pytest.mark.heavy
 def test_a_node_that_died_by_itself_is_reported_and_revived():
-    with DemoCluster(2, ports="auto", election_timeout_ms=FAST) as cluster:
+    with DemoCluster(3, ports="auto", election_timeout_ms=FAST) as cluster:
         wait_agreed(cluster)
-        dead, alive = cluster.urls
+        dead, alive, _ = cluster.urls
         means = FaultMeans(demo=True)
         injector = FaultInjector(
             FaultLog(view_of(cluster.urls, cluster.urls)), cluster, means, ended=lambda: cluster.ended

@@ -107,7 +107,7 @@ def test_foreground_says_how_to_use_it_and_ends_in_order(tmp_path, number):
     program.send_signal(number)
     rest, errors = program.communicate(timeout=DEADLINE_S)
     assert program.returncode == 0
-    assert "Ending" in rest
+    assert "Stopping" in rest
     assert errors == ""
     assert not any(runs(child.pid) for child in (*nodes, *removers))
     assert list(tmp_path.iterdir()) == []

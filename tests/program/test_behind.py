@@ -111,7 +111,7 @@ def test_a_node_that_was_down_before_the_run_is_not_waited_for_but_named(tmp_pat
     assert not [line for line in said.splitlines() if "waiting for" in line and name in line], said
     (without,) = verification["without"]
     assert without["node"] == dead
-    assert without["why"].startswith("refused for ")
+    assert without["why"].startswith("down for ")
     # three of four are a majority
     assert (verification["nodes_read"], verification["nodes"], verification["passed"]) == (3, 4, True)
 

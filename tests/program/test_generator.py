@@ -62,7 +62,6 @@ def test_a_saturated_generator_is_exit_6_where_that_is_wanted(node, tmp_path):
     assert bound["reason"].rpartition("cores: ")[2].startswith(("the load thread used", "event-loop lag"))
     assert "fewer users" in bound["advice"]
     assert ended.stderr.count("read-10u: generator-bound, not the cluster's limit: ") == 1
-    assert "  generator-bound" in ended.stdout.splitlines()
     assert "read-100u: generator-bound for" in ended.stdout
     marks = [row["marks"] for row in rows]
     assert marks[0] == marks[1] == ""
@@ -100,8 +99,8 @@ def test_out_of_file_descriptors_is_exit_6_where_that_is_wanted(node, tmp_path):
 
 @pytest.mark.parametrize("command", [pytest.param("--headless", marks=pytest.mark.slow), "drill"])
 def test_more_users_than_the_system_allows_files_are_refused_before_the_run(command, node, tmp_path):
-    faults = ["--allow-faults"] if command == "drill" else []
-    ended = run([command, "--nodes", node, "--users", "200", *faults], tmp_path, most_files=360)
+    cluster = ["--demo", "--demo-ports", "auto"] if command == "drill" else ["--nodes", node]
+    ended = run([command, *cluster, "--users", "200"], tmp_path, most_files=360)
     assert ended.returncode == errors.EXIT_USAGE, ended.stderr
     said = "200 users need 456 open files in one process, and this system allows 360 (ulimit -Hn)"
     assert ended.stderr.count(said) == 1

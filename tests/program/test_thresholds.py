@@ -78,4 +78,4 @@ def test_a_shell_gets_9_and_a_line_for_each_that_was_not_held(node, tmp_path):
     assert "read-1u: threshold read.max<1us failed: " in broken
     [scenario] = json.loads(ended.stdout)["scenarios"]
     assert [one["state"] for one in scenario["thresholds"]] == ["unknown", "broken", "held"]
-    assert said_by_all(tmp_path / "results") == ("failed: threshold unknown", 9)
+    assert said_by_all(tmp_path / "results") == ("failed: threshold without data", 9)

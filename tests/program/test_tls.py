@@ -94,7 +94,9 @@ def test_a_certificate_of_an_unknown_ca_ends_the_program_with_one_sentence(clust
     ended = run([*RUN, *cluster.flags], tmp_path, SSL_CERT_FILE=str(other.file))
     assert ended.returncode == EXIT_NO_CLUSTER
     last = ended.stderr.strip().splitlines()[-1]
-    assert any(f"no connection to {url}: its certificate is of a CA" in last for url in cluster.urls), ended.stderr
+    assert any(f"no connection to {url}: its certificate is signed by a CA" in last for url in cluster.urls), (
+        ended.stderr
+    )
     assert "Traceback" not in ended.stderr
 
 

@@ -333,7 +333,7 @@ async def test_the_cluster_is_shown_even_if_the_workers_do_not_join(tmp_path):
             assert isinstance(recorded.events[-1], PhaseChanged)
             assert recorded.events[-1].phase is Phase.IDLE
             session.settings = settings
-            with pytest.raises(WorkerError, match="0 of 1 workers"):
+            with pytest.raises(WorkerError, match="0 of 1 remote workers"):
                 await run_series(session, ("write-1u",))
         finally:
             await session.close()

@@ -104,7 +104,7 @@ def test_the_table_shows_both_and_what_never_began():
     assert "with --rate, latency counts from a request's scheduled time" in lines[-1]
     assert max(len(line) for line in lines) <= 100
     assert text.count("uncorrected") == 2
-    assert "read-10u: " not in text.split("elections:")[0], "a closed loop needs no note"
+    assert not any(line.startswith(("read-10u: ", "▲ read-10u")) for line in lines), "a closed loop needs no note"
 
 
 def test_a_schedule_that_was_kept_needs_no_warning():

@@ -67,7 +67,8 @@ def a_run(values):
             assert isinstance(received, messages.SecondCounted)
             merger.add(worker, number, received.counts, last=number == 3)
         for whole in [*merger.due(float(number)), *(merger.rest() if number == 3 else [])]:
-            sample, pooled = totals.add(whole), list((whole.reads + whole.writes).elements())
+            sample = totals.add(whole)
+            pooled = [us for counts in whole.by_operation().values() for us in Counter(counts.latencies).elements()]
             shown = (sample.p50_us, sample.p95_us, sample.p99_us, sample.max_us)
             assert shown == (tuple(by_sort(pooled, p) for p in (50, 95, 99, 100)) if pooled else (None,) * 4)
     return totals.outcome(3.0, stopped_early=False)

@@ -63,8 +63,6 @@ def test_the_table_says_whose_limit_it_was_and_what_to_do():
     lines = results_table(
         [result_samples.result(generator_bound=BOUND), result_samples.result("write-1u")]
     ).splitlines()
-    below = lines[lines.index(next(line for line in lines if line.startswith("write-10u"))) :]
-    assert below[3] == "  generator-bound"
     note = " ".join(line.strip() for line in lines)
     assert (
         "write-10u: generator-bound for 12 s, not the cluster's limit: the load thread used 97 % of a core; try "
@@ -94,7 +92,7 @@ def test_it_is_read_back_from_the_file(tmp_path):
     back = read_summary(path)[0]
     assert (back.generator, back.generator_bound) == (USE, BOUND)
     assert saved.generator_bound == BOUND
-    assert "  generator-bound" in results_only(tmp_path).splitlines()
+    assert "▲ write-10u: generator-bound for 12 s" in results_only(tmp_path)
 
 
 @pytest.mark.parametrize(

@@ -302,7 +302,7 @@ def test_a_defect_of_a_command_is_a_notice(home, server, monkeypatch):
     def broken(*_, **__):
         raise ZeroDivisionError("a defect")
 
-    monkeypatch.setattr("confman_tui.session.monitors.incidents.IncidentTracker.revive", broken)
+    monkeypatch.setattr("confman_tui.session.monitors.fault_tracker.FaultTracker.revive", broken)
     session, events = session_of(home, *of(server))
     session.start(events.put)
     until(events, phase(Phase.IDLE))

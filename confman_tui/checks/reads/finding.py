@@ -45,17 +45,17 @@ def check_reads(history: RunHistory, *, strict: bool = False) -> tuple[ReadsVerd
 
 def reads_finding(v: ReadsVerdict, *, strict: bool = False) -> Finding:
     """Only ``strict`` fails a run: Confman and serializable reads don't promise linearizability."""
-    parts = [f"{v.reads:,} read", f"{v.stale:,} stale"]
+    parts = [f"{v.stale:,} of {v.reads:,} reads stale"]
     if v.stale:
         nodes = short_names(tuple(v.stale_by_node))
         about = [f"up to {age_words(v.oldest_s, v.oldest_uncertainty_s)} old"] * bool(v.oldest_s)
         about += [f"{count:,} from {nodes[node]}" for node, count in v.stale_by_node.items()]
-        about += [f"{v.stale_unready:,} while not ready"] * bool(v.stale_unready)
+        about += [f"{v.stale_unready:,} before the node was ready"] * bool(v.stale_unready)
         parts[-1] += f" ({', '.join(about)})"
     violations = {"read-your-writes": v.read_your_writes_broken, "monotonic-read": v.monotonic_broken}
     parts += [f"{count:,} {what} violation{'s' * (count != 1)}" for what, count in violations.items() if count]
     parts += [f"{v.wrong:,} returned a value that was never written"] * bool(v.wrong)
-    parts += [f"{v.refused:,} unanswered"] * bool(v.refused)
+    parts += [f"{v.refused:,} reads failed"] * bool(v.refused)
     order = "not linearizable" if v.unexplained else "linearizable" if v.judged else "undecided"
     summary = f"{order}, {', '.join(parts)}" + f"; {v.note}" * bool(v.note)
     finding = Finding(CHECK, Status.WARNING, summary, metrics={"reads": v.reads, "stale": v.stale})

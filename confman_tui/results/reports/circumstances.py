@@ -14,11 +14,12 @@ from confman_tui.results.tables.sentences import (
     away_note,
     bound_line,
     nodes_notes,
-    open_loop_notes,
     opening_line,
+    rate_note,
     redirect_notes,
     store_lines,
     timeout_note,
+    unsent_note,
     watch_line,
 )
 from confman_tui.results.watch_words import pace_words
@@ -151,7 +152,7 @@ def limits_of(data: RunData) -> list[str]:
         )
     if len(result.repeats) < 2 and data.series is None:
         found.append("A single run does not show run-to-run variance: use --repeat 5.")
-    texts = (timeout_note(result), away_note(result), *nodes_notes(result), *open_loop_notes(result))
+    texts = (timeout_note(result), away_note(result), *nodes_notes(result), rate_note(result), unsent_note(result))
     texts = (*texts, *redirect_notes(result), opening_line(result), watch_line(result))
     found += [text for text in texts if text]
     named = (result.name, result.of_scenario)

@@ -40,12 +40,12 @@ _STEPS = ("detected", "elected", "agreed", "write ok", "90 %")
 _COSTS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
 """What a round cost clients, by column title."""
 _STEPS_NOTE = (
-    "seconds from the fault until: the loss of the leader was detected, a new one was elected, all nodes agreed on "
-    "it, a write succeeded, throughput was back at 90 %"
+    "seconds after the fault: leader loss detected, new leader elected, all nodes agreed on it, first write ok, "
+    "throughput back at 90 %"
 )
 _RECOVERY_NOTES = (
-    "seconds from the restart, resume or heal until the node responded, followed the leader, caught up",
-    "dip: seconds of write throughput below 90 % meanwhile, and its level; failed: writes meanwhile",
+    "seconds after the node was brought back: it responded, followed the leader, caught up",
+    "dip: seconds with write throughput below 90 % during recovery; failed: writes during recovery",
 )
 
 
@@ -74,7 +74,7 @@ def rounds_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table
         precision = f"± {max(errors):.2f} s; " * any(downtimes(rounds)) + f"gaps under {LEAST_WINDOW_S:g} s count as 0"
         notes.append(f"downtime: seconds in which the cluster accepted no write ({precision})")
     if any(one.client_stall_s is not None for one in rounds):
-        notes.append("stall: the most seconds that one user went without a successful request")
+        notes.append("stall: longest time in seconds that one user went without a successful request")
     tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]
     tones += ["plain"] * (len(table.rows) - len(tones))
     return replace(table, notes=notes, tones=tones)

@@ -51,8 +51,8 @@ def short_cause(election: Election, name: Name = short_node) -> str:
     return f"{name(election.old_leader)} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"
 
 
-def election_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """The elections of all scenarios by cause, and the account of each."""
+def election_lines(results: Sequence[ScenarioResult], *, if_none: bool = True) -> list[str]:
+    """The elections of all scenarios by cause, and what happened in each; ``if_none``: also if nothing did."""
     held = [one for result in results for one in result.elections if not one.stalled]
     # Results of stock Locust (recognized by their unknown entries) have no elections.
     watched = any(result.entries_before >= 0 for result in results)
@@ -60,7 +60,7 @@ def election_lines(results: Sequence[ScenarioResult]) -> list[str]:
     for result in results:
         began = result.repeats[0].started if result.repeats else result.outcome.started
         lines += [f"  {result.name}, {one.at - began:.2f} s: {one.text}" for one in account_of(result)]
-    return lines
+    return lines if if_none or held or len(lines) > watched else []
 
 
 def happened_table(happened: Sequence[Happening], began: float) -> Table:

@@ -20,13 +20,15 @@ from confman_tui.results.tables.sentences import (
     bound_line,
     comparison_line,
     nodes_notes,
-    open_loop_notes,
     opening_line,
     payload_note,
+    rate_note,
     read_back_note,
     redirect_notes,
     store_lines,
     timeout_note,
+    unsent_note,
+    unverified_note,
     users_note,
     watch_line,
 )
@@ -37,27 +39,29 @@ _LEGEND = "req/s and latency: successful requests only; keys: in the cluster whe
 _OPEN_LOOP_LEGEND = "with --rate, latency counts from a request's scheduled time; uncorrected: from when it was sent"
 
 
-def results_table(results: Sequence[ScenarioResult]) -> str:
-    """The table: a row per scenario and per cause of failure, the peaks, the verdict on the writes, the elections."""
+def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) -> str:
+    """A row per scenario and per cause of failure, then the checks, elections and warnings; ``verbose``: also the notes
+    on how it was measured."""
     blocks = []
     for tier, group in groupby(results, key=lambda result: result.tier):
         of_tier = list(group)
         lines = [
-            *_notes(of_tier),
-            *peak_lines(of_tier),
             *finding_lines(of_tier),
-            *election_lines(of_tier),
-            *unserved_lines(of_tier),
             *threshold_lines(of_tier),
-            *store_lines(of_tier),
-            *filter(None, map(watch_line, of_tier)),
+            *election_lines(of_tier, if_none=verbose),
+            *unserved_lines(of_tier),
+            *_warnings(of_tier),
+            *_bound_lines(of_tier, each=verbose or len(of_tier) == 1),
+            *store_lines(of_tier, verbose=verbose),
+            *(_method_notes(of_tier) if verbose else ()),
         ]
-        table = "\n".join([Table("", _HEADING, _rows(of_tier)).text(), *_spread_tables(of_tier)])
-        blocks.append("\n".join([f"tier {one_line(tier, 20)}", table, *(wrapped(line, WIDTH) for line in lines)]))
-    legends = [_LEGEND]
+        title = [f"tier {one_line(tier, 20)}"] * verbose
+        table = [Table("", _HEADING, _rows(of_tier)).text(), *_spread_tables(of_tier)]
+        blocks.append("\n".join([*title, *table, *[""] * bool(lines), *(wrapped(line, WIDTH) for line in lines)]))
+    legends = [_LEGEND] * verbose
     if any(result.outcome.uncorrected is not None for result in results):
         legends.append(_OPEN_LOOP_LEGEND)
-    return "\n\n".join([*blocks, "\n".join(legends)])
+    return "\n".join(["\n\n".join(blocks), *legends])
 
 
 def _rows(results: Sequence[ScenarioResult]) -> list[tuple[str, ...]]:
@@ -81,8 +85,6 @@ def _rows(results: Sequence[ScenarioResult]) -> list[tuple[str, ...]]:
             rows.append(("  uncorrected", "", "", "", *(milliseconds(us) for us in latencies), ""))
         for met, count in failure_rows(outcome.failures_by_cause, outcome.error_texts):
             rows.append((f"  {one_line(met, 40)}", "", _failed(count, outcome.requests), *[""] * 6))
-        if result.generator_bound is not None:
-            rows.append(("  generator-bound", *[""] * 8))
     return rows
 
 
@@ -90,23 +92,33 @@ def _failed(count: int, requests: int) -> str:
     return f"{count:,} ({per_cent(count, requests)})" if count else "0"
 
 
-def _notes(results: Sequence[ScenarioResult]) -> list[str]:
-    notes = [f"{result.name}: {result.note}" for result in results if result.note]
+def _warnings(results: Sequence[ScenarioResult]) -> list[str]:
+    return [
+        f"▲ {one_line(result.name, 40)}: {text}"
+        for result in results
+        for text in (result.note, unverified_note(result), timeout_note(result), away_note(result), unsent_note(result))
+        if text
+    ]
+
+
+def _bound_lines(results: Sequence[ScenarioResult], *, each: bool) -> list[str]:
+    """The scenarios that the generator limited: each with its reason, or all in one line."""
+    bound = [(result.name, result.generator_bound) for result in results if result.generator_bound]
+    if each or not bound:
+        return [f"▲ {bound_line(name, limit)}" for name, limit in bound]
+    advice = max((limit for _, limit in bound), key=lambda limit: limit.seconds).advice
+    names = ", ".join(name for name, _ in bound)
+    return [f"▲ {names}: generator-bound, not the cluster's limit" + f"; try {advice}" * bool(advice)]
+
+
+def _method_notes(results: Sequence[ScenarioResult]) -> list[str]:
+    notes = peak_lines(results)
     for result in results:
-        words = [
-            users_note(result),
-            payload_note(result),
-            read_back_note(result),
-            timeout_note(result),
-            away_note(result),
-            *nodes_notes(result),
-            *open_loop_notes(result),
-            *redirect_notes(result),
-        ]
+        words = [users_note(result), payload_note(result), read_back_note(result), rate_note(result)]
+        words += [*nodes_notes(result), *redirect_notes(result)]
         notes += [f"{one_line(result.name, 40)}: {word}" for word in words if word]
-    notes += [bound_line(result.name, result.generator_bound) for result in results if result.generator_bound]
-    lines = [line(result) for result in results for line in (opening_line, comparison_line)]
-    return notes + [line for line in lines if line]
+        notes += filter(None, (opening_line(result), comparison_line(result), watch_line(result)))
+    return notes
 
 
 def _spread_tables(results: Sequence[ScenarioResult]) -> list[str]:

@@ -26,6 +26,8 @@ MEASURE_WORDS = {
     "p99_us": "p99 ms",
     "max_us": "max ms",
 }
+PROTOCOL_REMARK = "protocol: "
+"""How the one of `ScenarioResult.remarks` begins that names the protocol."""
 _WORTH_A_NOTE = 0.01
 """The watch's additional load is mentioned from this share of the requests on."""
 
@@ -55,26 +57,27 @@ def _shares(read: Sequence[NodeOutcome]) -> str:
     return ", ".join(f"{short_node(node.node)} {per_cent(node.reads, whole)}" for node in read)
 
 
-def open_loop_notes(result: ScenarioResult) -> list[str]:
-    """Sentences about an open loop's schedule: its rate, requests that never began, and advice."""
-    outcome = result.outcome
+def rate_note(result: ScenarioResult) -> str:
+    """An open loop's rate, and how well it was kept; empty for a closed loop."""
     if result.rate is None:
-        return []
-    notes = []
-    changes = result.rate_changes
-    asked = f"{result.rate:g} requests/s target"
+        return ""
+    asked, changes = f"{result.rate:g} requests/s target", result.rate_changes
     if changes:
         times = "once" if len(changes) == 1 else f"{len(changes)} times"
         asked += f", changed {times}, to {sensible(changes[-1].rate)} at the end"
-    notes.append(f"{asked}; max send delay: {milliseconds(round(outcome.schedule_lag_s * 1000000.0))} ms")
-    if outcome.not_started:
-        due = outcome.requests + outcome.not_started
-        notes.append(
-            f"{outcome.not_started:,} of {due:,} requests were scheduled but never sent, the oldest waited up to "
-            f"{seconds(outcome.schedule_lag_s)}: they are not in the results. Their latency would have been worse; a "
-            "lower --rate or more --users would keep the schedule"
-        )
-    return notes
+    return f"{asked}; max send delay: {milliseconds(round(result.outcome.schedule_lag_s * 1e6))} ms"
+
+
+def unsent_note(result: ScenarioResult) -> str:
+    """A warning about requests of an open loop that were never sent; empty if there were none."""
+    outcome = result.outcome
+    if result.rate is None or not outcome.not_started:
+        return ""
+    return (
+        f"{outcome.not_started:,} of {outcome.requests + outcome.not_started:,} requests were scheduled but never "
+        f"sent, the oldest waited up to {seconds(outcome.schedule_lag_s)}: they are not in the results. Their latency "
+        "would have been worse; a lower --rate or more --users would keep the schedule"
+    )
 
 
 def users_note(result: ScenarioResult) -> str:
@@ -186,10 +189,12 @@ def watch_line(result: ScenarioResult) -> str:
     return f"{line} (fast polling for {use.alert_s:.1f} s)" if use.alert_s else line
 
 
-def store_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """What limits the figures on their system, and what an acknowledged write of the demo cluster means."""
-    ways = {result.fsync for result in results}
+def store_lines(results: Sequence[ScenarioResult], *, verbose: bool = True) -> list[str]:
+    """What limits the results on their system; ``verbose``: also the protocol, and whether the demo cluster fsyncs."""
     lines = list(dict.fromkeys(text for result in results for text in result.remarks))
+    if not verbose:
+        return [text for text in lines if not text.startswith(PROTOCOL_REMARK)]
+    ways = {result.fsync for result in results}
     if False in ways:
         lines.append("demo cluster: acknowledged writes are not fsynced (no --demo-fsync)")
     if True in ways:
@@ -197,11 +202,16 @@ def store_lines(results: Sequence[ScenarioResult]) -> list[str]:
     return lines
 
 
+def unverified_note(result: ScenarioResult) -> str:
+    """A warning if a run has writes but no durability check."""
+    return "writes not verified" * (result.verification is None and result.outcome.writes_ok > 0)
+
+
 def read_back_note(result: ScenarioResult) -> str:
     """Why the durability check counts other writes than the table; empty if it does not."""
     v, counted = result.verification, result.outcome.writes_ok
     if v is None:
-        return "writes not verified" * bool(counted)
+        return ""
     warm = v.acknowledged - v.by_probe - counted if result.warmup_s and not result.repeats else 0
     more = [f"{count:,} of the {whose}" for count, whose in ((v.by_probe, "probe"), (warm, "warm-up")) if count > 0]
     return f"the acknowledged writes include {' and '.join(more)}" * bool(more)

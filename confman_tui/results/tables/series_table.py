@@ -14,6 +14,7 @@ from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.rate_table import rates_sentence, trials_table
 from confman_tui.results.tables.run_tables import half_width
+from confman_tui.results.tables.sentences import store_lines
 from confman_tui.results.thresholds.words import threshold_line
 from confman_tui.settings.values import size_words
 
@@ -114,7 +115,7 @@ def text_bar(share: float, width: int = _BAR) -> str:
     return ("█" * full + (_EIGHTHS[rest] if rest else "")).ljust(width)
 
 
-def series_table(series: Series) -> str:
+def series_table(series: Series, *, verbose: bool = True) -> str:
     """The series as text of at most 100 columns: a row and a bar per step, what it shows, the verdict on the writes."""
     blocks = [f"{series.title} · {series.step_s:g} s each · tier {series.tier}"]
     for name in series.scenarios:
@@ -132,9 +133,9 @@ def series_table(series: Series) -> str:
             if note := "; ".join(part for part in result.note.split("; ") if part and part != "stopped early"):
                 lines.append(f"{result.name}, {value_words(series.kind, point.value)}: {note}")
     lines += _threshold_lines(series)
-    if series.kind is SeriesKind.ENTRIES:
+    if series.kind is SeriesKind.ENTRIES and verbose:
         lines.append("slopes: least squares over the sizes, ± their 95 % confidence; writers have think time")
-    lines += dict.fromkeys(text for result in results for text in result.remarks)
+    lines += store_lines(results, verbose=verbose)
     if series.stopped_early:
         lines.append(stop_words(series))
     return "\n".join([*blocks, *(wrapped(line) for line in lines)])

@@ -309,7 +309,7 @@ def test_a_worker_that_dies_is_reported_at_once_and_the_others_go_on(workers, se
     victim = workers.workers()[0]
     victim.kill()
     wait_until(lambda: bool(workers.troubles))
-    assert "ended by signal 9; the run goes on" in workers.troubles[0]
+    assert "ended by signal 9; the run continues" in workers.troubles[0]
     known = len(samples)
     wait_until(lambda: len(samples) >= known + 2)
     assert samples[-1].users == 2

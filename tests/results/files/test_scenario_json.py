@@ -48,9 +48,9 @@ _KEYS = {
         "origin fault fault_node fault_by old_leader new_leader term_before term_after rounds lost_s term_s "
         "claim_s serving_s agree_s first_write_s without_writes_s uncertainty_s write_uncertainty_s "
         "intended_writes reads_ok reads_failed longest_wait_s recover90_s writes_missed detected_s "
-        "writes_from_poll stalled cause evidence stuck_writes stuck_s stuck_on"
+        "writes_from_poll stalled cause evidence stuck_writes stuck_s stuck_on transfer client_stall_s stalled_users"
     ),
-    "election_causes": "injected node_gone spurious unknown",
+    "election_causes": "injected node_gone spurious transfer unknown",
     "verification": (
         "acknowledged refused unknown lost stale recovered phantom checked judged passed seconds lost_keys note "
         "without unread asked by_probe broken diverged not_caught_up unproven late nodes_read nodes"
@@ -62,7 +62,8 @@ _KEYS = {
     "uncorrected": "p50_us p90_us p95_us p99_us p999_us p9999_us max_us",
     "opening": "seconds left_out matters requests failures rps p50_us p99_us max_us rest_rps rest_p50_us rest_p99_us",
     "repeats": (
-        "number started duration_s entries_before requests failures rps p50_us p95_us p99_us max_us stopped_early"
+        "number started duration_s entries_before requests failures rps p50_us p95_us p99_us max_us stopped_early "
+        "client_stall_s stalled_users"
     ),
     "repeated": "rps p50_us p95_us p99_us max_us",
     "repeated.rps": "runs median min max mean stdev mad ci95_low ci95_high",

@@ -26,21 +26,21 @@ def test_the_table_of_a_series():
     ]
     assert results_table(series).splitlines() == [
         "tier small",
-        "scenario         requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms  entries",
-        "write-10u           1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630    1,000",
+        "scenario         requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
+        "write-10u           1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
         "  refused                   8 (0.60 %)",
         "  503 no leader             4 (0.30 %)",
-        "read-10u            7,965            0  531.0    0.51    81.2     110   1,630    1,000",
-        "write-10u: after a redirect: 3 requests",
-        "read-10u: after a redirect: 3 requests",
-        "peak read throughput: 531.0 req/s (read-10u: 10 users without think time)",
+        "read-10u            7,965            0  531.0    0.51    81.2     110   1,630  1,000",
+        "",
         "✓ durability passed: 0 lost (1,320 acknowledged, 1,320 read back; 4 indeterminate, 1 applied)",
         "▲ write downtime warning: 1.62 s",
         "elections: 1",
         "  write-10u, 4.98 s: write downtime 1.62 ± 0.02 s; kill 127.0.0.1:6100 (drill)",
         "  write-10u, 5.12 s: 127.0.0.1:6100 lost as leader",
         "  write-10u, 6.43 s: 127.0.0.1:6200 elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (drill)",
-        "",
+        "peak read throughput: 531.0 req/s (read-10u: 10 users without think time)",
+        "write-10u: after a redirect: 3 requests",
+        "read-10u: after a redirect: 3 requests",
         "req/s and latency: successful requests only; keys: in the cluster when the scenario started",
     ]
 
@@ -65,7 +65,7 @@ def test_what_watching_added_is_mentioned_from_one_per_cent_of_the_requests_on()
     for requests, mentioned in ((1399, True), (1400, False)):
         watch = WatchUse(WatchPace(), polls=5, probe_writes=3, alert_s=1.5, scrapes=6)
         run = result_samples.result(outcome=result_samples.outcome(requests=requests), watch=watch)
-        assert (line in results_table([run]).splitlines()) == mentioned
+        assert (line in " ".join(results_table([run]).split())) == mentioned
 
 
 def _rates(name, reads, writes, **changes):

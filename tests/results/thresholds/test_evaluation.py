@@ -256,7 +256,7 @@ def test_a_drill_shows_thresholds_in_its_verdict_its_table_and_its_document():
     ended = with_load(DrillEnded((), KEPT, "1 of 1 rounds checked"), load)
     assert ended.exit_code == 9
     assert ended.verdict == "1 of 1 rounds checked; 1 of 2 thresholds failed"
-    assert "thresholds:\n  ✖ unavailable.max<1s: failed at 1.62 s\n  ✔ lost.count==0: 0\n" in drill_table(ended)
+    assert "thresholds:\n  ✖ unavailable.max<1s: failed at 1.62 s\n  ✔ lost.count==0: 0" in drill_table(ended)
     assert [one["state"] for one in drill_document(ended)["thresholds"]] == ["broken", "held"]
     late = drill_with_late(ended, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
     assert late.thresholds == ended.thresholds

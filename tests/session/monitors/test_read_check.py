@@ -183,11 +183,12 @@ def test_the_finding():
     unready = reads_finding(replace(UNEXPLAINED, stale_unready=1, read_your_writes_broken=1))
     assert (unready.status, unready.reason) == ("warning", None)
     assert unready.summary == (
-        "not linearizable, 100 read, 2 stale (up to 0.50 ± 0.01 s old, 2 from :6200, 1 while not ready), "
-        "1 read-your-writes violation"
+        "not linearizable, 2 of 100 reads stale (up to 0.50 ± 0.01 s old, 2 from :6200, "
+        "1 before the node was ready), 1 read-your-writes violation"
     )
     few = reads_finding(ReadsVerdict(reads=5, refused=3, registers=1, note="too few"), strict=True)
-    assert (few.summary, few.reason.word) == ("undecided, 5 read, 0 stale, 3 unanswered; too few", "reads undecided")
+    assert few.summary == "undecided, 0 of 5 reads stale, 3 reads failed; too few"
+    assert few.reason.word == "reads undecided"
 
 
 async def test_each_broken_read_has_a_row(tmp_path):

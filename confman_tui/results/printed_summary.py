@@ -1,0 +1,52 @@
+"""What a headless run prints at its end: the verdict, the table, the checks and warnings, and where the files are."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from confman_tui.core.errors import ExitReason
+from confman_tui.results.formatting import one_line, wrapped
+from confman_tui.results.headline import headline, overall_headline
+from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.tables.drill_table import drill_table
+from confman_tui.results.tables.results_table import results_table
+from confman_tui.results.tables.sentences import PROTOCOL_REMARK, store_lines
+from confman_tui.results.tables.series_table import series_table
+
+
+def runs_summary(
+    results: Sequence[ScenarioResult], series: Sequence[Series], others: Sequence[ExitReason] = (), *, verbose: bool
+) -> str:
+    """``others``: why the program will not exit with 0, which may have happened between two runs."""
+    several = len(results) + len(series) > 1
+    verdicts = [overall_headline(results, others)] if results else []
+    verdicts += [headline(one, ", ".join(one.scenarios) if several else "") for one in series]
+    if verbose and len(results) > 1:
+        verdicts += [headline(one, one.name) for one in results]
+    tables = [results_table(results, verbose=verbose)] if results else []
+    tables += [series_table(one, verbose=verbose) for one in series]
+    runs = [*results, *(run for one in series for point in one.points for run in point.results)]
+    return "\n\n".join(["\n".join(map(wrapped, verdicts)), *tables]) + _footer(runs, verbose=verbose)
+
+
+def drill_summary(ended: DrillEnded, load: ScenarioResult | None, *, verbose: bool) -> str:
+    """``load``: the run that wrote throughout the drill."""
+    loads = [load] if load is not None else []
+    lines = [wrapped(headline(ended)), "", drill_table(ended), *map(wrapped, store_lines(loads, verbose=verbose))]
+    return "\n".join(lines) + _footer(loads, verbose=verbose)
+
+
+def _footer(runs: Sequence[ScenarioResult], *, verbose: bool) -> str:
+    """One more line, which is never wrapped, so that its path can be copied."""
+    if not runs:
+        return ""
+    last = runs[-1]
+    folders = [Path(file).parent for run in runs for file in run.files]
+    parts = [f"files in {one_line(str(min(folders, key=lambda one: len(one.parts))), 400)}/"] if folders else []
+    if not verbose:
+        parts.append(f"tier {one_line(last.tier, 20)}")
+        parts += dict.fromkeys(text for run in runs for text in run.remarks if text.startswith(PROTOCOL_REMARK))
+        parts += [] if last.fsync is None else [f"demo cluster {'with' if last.fsync else 'without'} fsync"]
+        parts.append("details: --verbose")
+    return f"\n{' · '.join(parts)}" if parts else ""
