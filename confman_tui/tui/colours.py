@@ -48,18 +48,18 @@ _STATE_MEANINGS: dict[NodeState, str] = {
 STATE_HELP = {
     NodeState.UNKNOWN: "not polled yet",
     NodeState.LEADER: "leader in the highest term, serving writes",
-    NodeState.ELECTED: "names itself as leader but does not serve yet",
-    NodeState.FORMER_LEADER: "led before, and still names itself: neither leader nor follower",
+    NodeState.ELECTED: "reports itself as leader but does not serve yet",
+    NodeState.FORMER_LEADER: "stepped down, but still reports itself as leader",
     NodeState.FOLLOWER: "follows the serving leader",
     NodeState.LEARNER: "replicates the log, has no vote and gets no load",
     NodeState.PROXY: "not a server: forwards requests to the servers",
     NodeState.REMOVED: "no longer a member of the cluster",
     NodeState.FOLLOWER_OF_DEAD: "reports ready, but its leader is gone",
-    NodeState.NOT_READY: "it knows no leader, or has no vote",
+    NodeState.NOT_READY: "knows no leader, or has no vote",
     NodeState.STALE_LEADER: "claims to be leader in an old term",
     NodeState.REFUSED: "nothing listens on its port",
-    NodeState.SILENT: "it accepts connections and does not answer",
-    NodeState.NOT_CONFMAN: "something else answers on its port",
+    NodeState.SILENT: "accepts connections but does not respond",
+    NodeState.NOT_CONFMAN: "another service responds on its port",
     NodeState.WRONG: "its status has invalid values",
 }
 """What each state of a node means, for the help and the cards' tooltips."""
@@ -85,7 +85,7 @@ class Look:
         self.warn = _MEANINGS[dark]["waits"]
         self.alarm = _MEANINGS[dark]["lost"]
         self.band = roles["band"]
-        """Time without writes, drawn."""
+        """Write downtime in graphs."""
         self.accent = _MEANINGS[dark]["elected"]
 
     def term(self, term: int | None) -> str:

@@ -21,6 +21,7 @@ STEPS = tuple((word, glyph, field) for (field, _, word), glyph in zip(election_w
 MOST_BAR = 72
 """Greatest length of a bar: a longer one would not show more."""
 _BACK = STEPS[-1][0]
+_STEPS_WIDTH = sum(len(f"{glyph} {word} 0.00 s  ") for word, glyph, _ in STEPS)
 _INDENT = "  "
 _MOST_REASONS = 6
 """Lines of the evidence for an election's cause."""
@@ -200,17 +201,25 @@ def card(
 
 
 def one_line(
-    election: Election, names: Mapping[str, str], width: int, look: Look, *, now: float | None = None
+    election: Election,
+    names: Mapping[str, str],
+    width: int,
+    look: Look,
+    *,
+    whole_s: float = 0.0,
+    now: float | None = None,
 ) -> Content:
-    """A card in one line, for a list of several: when, what, the bar, and as many of the words as fit."""
+    """A card in one line, for a list of several: when, what, the bar, and as many of the words as fit. ``whole_s``: the
+    seconds of a full bar, which all lines of the list share."""
     ongoing = now is not None
     clock = numbers.time_of_day(election.origin, 0)
     head = clean(f"{cause(election, names)} {outcome(election, names, ongoing=ongoing)}").ljust(36)
-    words = step_words(election, width - len(clock) - len(head) - 14, look, ongoing=ongoing)
+    room = width - len(clock) - len(head) - 6
+    cells = min(max(room - _STEPS_WIDTH, 8), MOST_BAR)
+    words = step_words(election, room - cells, look, ongoing=ongoing)
     tail = words[0] if words else Content("")
-    room = width - len(clock) - len(head) - 6 - tail.cell_length
-    shown = bar(election, min(max(room, 8), MOST_BAR), look, now=now)
-    shown = shown.pad_right(max(min(max(room, 8), MOST_BAR) - shown.cell_length, 0))
+    shown = bar(election, cells, look, whole_s=whole_s, now=now)
+    shown = shown.pad_right(cells - shown.cell_length)
     line = Content.assemble((f"{clock}  ", look.dim), (f"{head}  ", look.strong)) + shown + Content("  ") + tail
     return line.truncate(width) if line.cell_length > width else line
 

@@ -189,7 +189,7 @@ def deferred_words(event: RunDeferred | DeferredRunDropped, stop_key: str = "") 
     text = clean(event_text.deferred_words(event))
     if not stop_key or isinstance(event, DeferredRunDropped) or event.after:
         return text
-    return f"{text}; {stop_key} forgets {'it' if len(event.names) == 1 else 'them'}"
+    return f"{text}; {stop_key} cancels {'it' if len(event.names) == 1 else 'them'}"
 
 
 def fault_words(fault: Fault, names: Mapping[str, str]) -> str:

@@ -1,4 +1,4 @@
-"""The texts at the top of the screen: whether writes go through, who leads, what is running, and whether the generator
+"""The texts at the top of the screen: whether writes succeed, who leads, what is running, and whether the generator
 is at its limit."""
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from confman_tui.tui.text import Part, clean
 SCREEN_LAG_LIMIT_S = 0.1
 """Delay of the screen's own loop from which the header says that the screen, not the cluster, is slow."""
 FRESH_S = 1.0
-"""Writes count as going through if the last acknowledgement is younger than this."""
+"""Writes count as succeeding if the last acknowledgement is younger than this."""
 _STILL_ACKED_S = 0.1
 """The same while no leader is known."""
 
@@ -50,12 +50,12 @@ _WORK_UNITS = {
 
 
 def writes(frame: Frame, look: Look) -> Part:
-    """Whether writes go through now, judged by acknowledged writes alone."""
+    """Whether writes succeed now, based on acknowledged writes alone."""
     state, now = frame.state, frame.now
     if state.open_window is not None:
         seconds = now - state.open_window.start
         lasted = numbers.short_seconds(seconds) if seconds < 60 else numbers.minutes(seconds)
-        return Part(f" ✕ NO WRITES for {lasted} ", look.pill(look.alarm), 0, f" ✕ NO WRITES {lasted} ", 4)
+        return Part(f" ✕ WRITE DOWNTIME {lasted} ", look.pill(look.alarm), 0, f" ✕ DOWNTIME {lasted} ", 4)
     if state.running is not None and (sample := state.sample) is not None and sample.still_stalled:
         users = f"{sample.still_stalled:,} user{'s' * (sample.still_stalled != 1)}"
         lasted = numbers.short_seconds(sample.client_stall_s or 0.0)
@@ -64,10 +64,12 @@ def writes(frame: Frame, look: Look) -> Part:
         # nothing writes, and a probe would take capacity from the run's reads
         return _reads(state, look) or Part(" ○ no write traffic ", look.pill(look.dim), 0)
     if state.view is not None and state.view.leader is None and now - state.last_ack > _STILL_ACKED_S:
-        # too short yet to count as a stretch without writes
+        # too short yet to count as write downtime
         return Part(" ▲ writes wait for a leader ", look.pill(look.warn), 0, " ▲ writes wait ", 4)
+    if state.running is None:
+        return Part(" ● probe writes succeed ", look.pill(look.good), 0, " ● probe ok ", 4)
     per_second = f"{numbers.count(state.ack_rate)}/s"
-    return Part(f" ● writes go through · {per_second} ", look.pill(look.good), 0, f" ● writes {per_second} ", 4)
+    return Part(f" ● writes succeed · {per_second} ", look.pill(look.good), 0, f" ● writes {per_second} ", 4)
 
 
 def _reads(state: UiState, look: Look) -> Part | None:
@@ -156,7 +158,7 @@ def activity(frame: Frame, look: Look, width: int) -> list[Part]:
         word = _PHASE_WORDS[state.phase] if state.phase is not Phase.IDLE else "stopping"
         gone = numbers.short_seconds(frame.now - frame.closing_since)
         return [
-            Part(f"leaving: {word} · {gone}", f"bold {look.warn}", 1, "leaving"),
+            Part(f"quitting: {word} · {gone}", f"bold {look.warn}", 1, "quitting"),
             Part(f"{shown_key('quit', state.keys)} quits at once", look.dim, 4),
         ]
     row = state.rows.get(state.running or "")
@@ -189,7 +191,7 @@ def activity(frame: Frame, look: Look, width: int) -> list[Part]:
             parts.append(Part(clean(state.phase_detail, 120), look.dim, 9))
     parts += _next(state, look)
     if not state.replayed:
-        does = "forgets" if state.deferred is not None and not state.deferred.after else "stops"
+        does = "cancels" if state.deferred is not None and not state.deferred.after else "stops"
         parts.append(Part(f"{shown_key('stop', state.keys)} {does} it", look.dim, 8))
     return parts
 
@@ -254,12 +256,12 @@ def generator(frame: Frame, look: Look) -> list[Part]:
         return [Part("generator ● busy", look.warn, 4), Part(_short_reason(frame), look.warn, 7)]
     if frame.screen_lag_s >= SCREEN_LAG_LIMIT_S:
         return [Part(f"generator ● ok, TUI lag {frame.screen_lag_s * 1000:.0f} ms", look.warn, 4)]
-    parts = [Part("generator ● ok", look.good, 4)]
+    parts = [Part("load generator ● ok", look.good, 4, "generator ● ok", 7)]
     cpu = _busiest(sample) if sample is not None else None
     if cpu is not None:
         parts.append(Part(f"cpu {numbers.per_cent(cpu)}", look.dim, 8))
     lag = max(sample.hub_lag_s if sample is not None else frame.state.loop_lag_s, frame.screen_lag_s)
-    parts.append(Part(f"loop lag {lag * 1000:.1f} ms", look.dim, 9))
+    parts.append(Part(f"event-loop lag {lag * 1000:.1f} ms", look.dim, 9))
     if sample is not None:
         oldest = f", oldest {numbers.short_seconds(sample.oldest_in_flight_s)}" if sample.in_flight else ""
         parts.append(Part(f"{numbers.count(sample.in_flight)} in flight{oldest}", look.dim, 10))
@@ -277,7 +279,7 @@ def _short_reason(frame: Frame) -> str:
     if sample is None:
         return ""
     if over_limit(sample, frame.state.generator) is Limit.LAG:
-        return f"loop lag {sample.hub_lag_s * 1000:.0f} ms"
+        return f"event-loop lag {sample.hub_lag_s * 1000:.0f} ms"
     cpu = _busiest(sample)
     return f"cpu {numbers.per_cent(cpu)}" if cpu > CPU_LIMIT else "no free core"
 

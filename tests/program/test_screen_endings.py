@@ -86,7 +86,7 @@ class Phase:
             screen.wait_idle()
             self.control(delay_s=0.1)
             screen.press("q")
-            screen.wait_shows("leaving: cleaning up")
+            screen.wait_shows("quitting: cleaning up")
         screen.note_ports()
 
 

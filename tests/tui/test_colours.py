@@ -64,7 +64,7 @@ async def test_without_colour_everything_is_still_said(tmp_path, monkeypatch):
         await board.play(screen_story.election_run(screen_story.START))
         await board.drawn()
         text = board.text()
-        for words in ("✕ :6100  down", "★ :6200  LEADER", "○ :6300  follower", "● writes go through", "⚑ killed"):
+        for words in ("✕ :6100  down", "★ :6200  LEADER", "○ :6300  follower", "● writes succeed", "⚑ killed"):
             assert words in text
         colors = {
             segment.style.color.triplet

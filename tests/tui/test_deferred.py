@@ -13,11 +13,11 @@ async def test_a_key_for_a_run_is_kept_until_the_data_is_there(tmp_path):
         assert board.asked("run_scenarios") == [("run_scenarios", ("write-10u",))]
         assert board.app.state.waiting == (), "the session says whether it is kept"
         await board.emit(RunDeferred(("write-10u",), board.clock.now))
-        assert board.toasts() == ["write-10u starts after seeding; F9 forgets it."]
+        assert board.toasts() == ["write-10u starts after seeding; F9 cancels it."]
         row = board.app.state.rows["write-10u"]
         assert [row.status] == [RowStatus.QUEUED]
         assert "next: write-10u " in board.text()
-        assert "F9 forgets it" in board.text()
+        assert "F9 cancels it" in board.text()
         await board.emit(RunDeferred(("write-10u", "read-1u"), board.clock.now))
         assert "next: write-10u and 1 more" in board.text()
         await board.emit(DeferredRunDropped(("write-10u", "read-1u"), board.clock.now, "stopped"))
@@ -54,6 +54,6 @@ async def test_keys_for_runs_wait_for_whatever_goes_on(tmp_path):
         await board.emit(RunDeferred(("write-10u",), now, "write-10u"))
         assert board.toasts() == ["write-10u starts after write-10u."]
         assert "next: write-10u" in board.text()
-        assert "forgets" not in board.text()
+        assert "cancels" not in board.text()
         await board.emit(PhaseChanged(Phase.IDLE, now))
         assert board.app.state.queue == ["write-10u"]

@@ -43,7 +43,7 @@ def test_the_bar_is_to_scale_and_each_step_has_its_seconds():
     assert sum(runs.values()) == 48
     words = "  ".join(line.plain for line in election_card.step_words(election, 200, LOOK))
     assert (
-        words == "░ leader lost 0.10 s  ▒ leader known 1.30 s  ▓ elected 1.50 s  "
+        words == "░ leader lost 0.10 s  ▒ leader claim 1.30 s  ▓ elected 1.50 s  "
         "█ first write 1.62 s  ▃ 90 % of req/s 2.40 s"
     )
     assert election_card.bar(election, 48, LOOK, whole_s=4.8).cell_length == 24, "to the scale of others"
@@ -65,7 +65,7 @@ def test_an_election_in_progress_grows_and_names_its_next_step():
     lines = election_card.card(so_far, NAMES, 60, LOOK, now=so_far.origin + 1.0)
     assert lines[0].plain == "kill :6100 → electing · for 1.00 s"
     assert lines[1].plain.strip() == "░" * 6 + "▒" * 52
-    assert lines[2].plain.strip() == "░ leader lost 0.10 s  ▒ leader known …"
+    assert lines[2].plain.strip() == "░ leader lost 0.10 s  ▒ leader claim …"
 
 
 def test_an_election_without_an_injected_fault_shows_its_cause():
@@ -155,7 +155,7 @@ async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwar
         board.clock.now = T + 51.3
         await board.emit(ElectionAdvanced(lost))
         assert "◔ kill :6100 → electing" in board.text()
-        assert "▒ leader known …" in board.text()
+        assert "▒ leader claim …" in board.text()
         await board.play(story for story in screen_story.election_run(T) if story[0] > T + 50.9)
         await board.drawn()
         text = board.text()
@@ -174,7 +174,7 @@ async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path):
         lines = [line for line in board.lines() if "▒▒▒" in line]
         assert len(lines) == 3
         assert all("2.40 s" in line for line in lines)
-        assert any("░ leader lost" in line and "▃ 90 %" in line for line in board.lines())
+        assert any("░ leader lost" in line and "▃ 90 % of req/s" in line for line in board.lines())
 
 
 @pytest.mark.heavy
@@ -227,3 +227,13 @@ async def test_the_panes_of_a_large_screen_are_only_drawn_after_a_change(tmp_pat
         await board.drawn()
         assert histogram._key not in asked
         assert built == 0
+
+
+async def test_the_last_elections_share_one_scale(tmp_path):
+    short = measured()
+    long = replace(short, origin=short.origin + 20, first_write_s=4.0, recover90_s=2 * short.recover90_s)
+    async with open_screen(tmp_path, (200, 50)) as board:
+        await board.emit(ElectionMeasured(short), ElectionMeasured(long))
+        rows = [line for line in board.lines() if "→ :6200" in line and "leader lost" in line]
+        newer, older = (sum(map(row.partition("leader lost")[0].count, "░▒▓█▃")) - 1 for row in rows)
+        assert abs(newer - 2 * older) <= 1

@@ -18,11 +18,16 @@ from tests.support.screen import open_screen
 
 pytestmark = pytest.mark.heavy
 
-DIALOGS = {"u": ("users", "rate", "duration", "payload", "warmup", "repeat"), "e": ("rounds",), "n": ("entries",)}
+DIALOGS = {
+    "u": ("users", "rate", "duration", "payload", "warmup", "repeat", "routing", "keepalive"),
+    "e": ("rounds",),
+    "n": ("entries",),
+}
 """The fields of the dialog that each key opens."""
 NUMBERS = st.from_regex(r"[0-9]{1,6}([.,][0-9]{1,3})?( ?(s|ms|m|min|h|K|KB|kb|MB|/s))?", fullmatch=True)
 TEXTS = st.one_of(
     NUMBERS,
+    st.sampled_from(["healthy", "round-robin", "pinned"]),
     st.builds(
         lambda parts, gap: gap.join(parts), st.lists(NUMBERS, min_size=2, max_size=4), st.sampled_from([",", ", "])
     ),
@@ -33,7 +38,7 @@ TEXTS = st.one_of(
 WAYS: dict[str, Callable[[object], object]] = {
     "u": lambda got: (
         *(got.users, got.user_steps, got.rate, got.duration_s, got.payload_bytes, got.payload_steps),  # type: ignore[attr-defined]
-        *(got.warmup_s, got.repeat),  # type: ignore[attr-defined]
+        *(got.warmup_s, got.repeat, got.routing, got.keepalive_s),  # type: ignore[attr-defined]
     ),
     "e": lambda got: got.rounds if isinstance(got, Settings) else got[1],  # type: ignore[index]
     "n": lambda got: got.entries if isinstance(got, Settings) else got,

@@ -80,7 +80,7 @@ async def test_it_is_clear_at_once_who_is_the_limit(tmp_path, size):
             assert "▸ read-10u  00:04/00:15  generator-bound" in board.text()
         else:
             assert "▲ read-10u" in board.text()
-            assert "▲ generator-bound: enter says why" in board.text()
+            assert "▲ generator-bound: enter for details" in board.text()
 
 
 async def without_toasts(board):
@@ -90,14 +90,14 @@ async def without_toasts(board):
 
 
 async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
-    async with open_screen(tmp_path, (130, 40)) as board:
+    async with open_screen(tmp_path, (160, 40)) as board:
         now = board.clock.now
         await board.emit(*started(now), second(now, engine_cpu=0.2, hub_lag_s=0.004))
-        assert "generator ● ok  cpu 20 %  loop lag 4.0 ms" in board.lines()[0]
+        assert "generator ● ok  cpu 20 %  event-loop lag 4.0 ms" in board.lines()[0]
         await board.emit(second(now, engine_cpu=0.97))
         assert "generator ● busy  cpu 97 %" in board.lines()[0]
         await board.emit(second(now, hub_lag_s=0.2))
-        assert "generator ● busy  loop lag 200 ms" in board.lines()[0]
+        assert "generator ● busy  event-loop lag 200 ms" in board.lines()[0]
         await board.emit(second(now, engine_cpu=0.2, worker_cpu={"w1": 0.99, "w2": 0.1}))
         assert "generator ● busy  cpu 99 %" in board.lines()[0]
         await board.emit(GeneratorWatched(watched(now, engine_wait=0.5)), second(now, engine_cpu=0.45))
@@ -110,7 +110,7 @@ async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path):
     async with open_screen(tmp_path) as board:
         await saturated(board)
         await without_toasts(board)
-        assert "▲ generator-bound: enter says why" in board.text()
+        assert "▲ generator-bound: enter for details" in board.text()
         now = board.clock.now
         result = replace(screen_story.result("read-10u", 10, now, now + 15), generator=USE, generator_bound=BOUND)
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, now))

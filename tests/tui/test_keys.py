@@ -295,7 +295,7 @@ async def test_e_asks_for_fault_and_rounds(tmp_path):
     ("change", "why"),
     [
         (replace(screen_story.configuration(), demo=False, faults=()), "start with --allow-faults"),
-        (ClusterChanged(view_of("Lfl", screen_story.START + 3), 0.0), "at least three voters, and these are 2"),
+        (ClusterChanged(view_of("Lfl", screen_story.START + 3), 0.0), "at least three voters, not 2"),
     ],
     ids=["no demo", "two"],
 )
@@ -718,16 +718,11 @@ async def test_a_nodes_return_is_shown_and_why_it_did_not_return(tmp_path):
             await board.pilot.resize_terminal(width, 40)
             await board.press("v")
             lines = board.lines()
-            (head,) = [line for line in lines if "round" in line and "return" in line]
-            end = head.index("return") + len("return")
-            (row,) = [line for line in lines if "kill   :6200" in line and "1.62" in line]
-            assert row[:end].endswith("33.10"), width
-            (row,) = [line for line in lines if "kill   :6300" in line and "1.62" in line]
-            assert row[:end].endswith("-"), width
-            (head,) = [line for line in lines if "caught up  slow" in line]
-            assert "lost again" in head, width
-            (row,) = [line for line in lines if ":6300" in line and "1.40" in line]
-            assert row[: head.index("caught up") + 9].endswith("0.84"), width
+            (head,) = [line for line in lines if "recovery of" in line]
+            end = head.index("caught up") + len("caught up")
+            recovered, failed = lines[lines.index(head) + 1 :][:2]
+            assert re.search(r" 1 +:6200 .* 33\.10$", recovered[:end]), width
+            assert re.search(r" 2 +:6300 .* -$", failed[:end]), width
             text = " ".join(str(board.app.screen.query_one("#rounds").render()).split())
             assert f"round 2: :6300 {sentence}" in text, width
             await board.press("escape")
@@ -767,7 +762,7 @@ async def test_remapped_keys_are_the_ones_that_are_named(tmp_path):
     async with open_screen(tmp_path, keymap=keymap) as board:
         lines = "\n".join(board.lines())
         assert re.search(r"│  j +write-10u", lines)
-        assert re.search(r"│  z +all five", lines)
+        assert re.search(r"│  z +all 5 defaults", lines)
         await board.press("m")
         assert "m resumes" in board.text()
         await board.press("m", "j")

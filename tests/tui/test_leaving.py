@@ -81,10 +81,10 @@ async def test_a_slow_end_is_visible_and_a_second_q_leaves_at_once(tmp_path):
         board.session.behind = "5 namespaces of tier small"
         await board.press("q")
         await board.emit(PhaseChanged(Phase.CLEANING, board.clock.now))
-        assert "leaving: cleaning up" in board.text()
+        assert "quitting: cleaning up" in board.text()
         assert "q quits at once" in board.text()
         await board.press("1")
-        assert board.toasts() == ["Leaving; q quits at once."]
+        assert board.toasts() == ["Quitting; q quits at once."]
         await board.pilot.press("q")
         assert await left(board) == EXIT_OK
         assert board.app.stays_behind == "5 namespaces of tier small"

@@ -43,7 +43,7 @@ async def test_a_card_shows_what_its_node_reports_and_t_the_graph(tmp_path):
         assert board.app.dashboard.cards.size.height == rows + 1
         text = board.text()
         assert "heartbeat ≤ 750 ms · fsync 12 ms" in text, "how slow the slowest was, not the mean"
-        assert "fsync 7.0 ms · 1 candidacy" in text
+        assert "fsync 7.0 ms · 1 campaign" in text
         assert "no metrics: answers 404" in text
         await board.press("t")
         assert "slowest heartbeat and WAL fsync" in board.text()
@@ -82,3 +82,16 @@ def test_cards_get_a_line_more_where_there_is_room(size, more):
     made = with_metrics(before, size[0])
     assert made.cards - before.cards == more
     assert made.total == before.total
+
+
+@pytest.mark.heavy
+async def test_the_chosen_page_stays_when_pages_are_added_or_the_size_changes(tmp_path):
+    async with open_screen(tmp_path, (80, 24)) as board:
+        await board.press("t", "t")
+        assert "scenarios · latency in ms" in board.text()
+        board.clock.now += 6
+        await board.emit(*reports(board.clock.now - 5))
+        assert "scenarios · latency in ms" in board.text()
+        await board.pilot.resize_terminal(120, 40)
+        await board.pilot.pause()
+        assert list(board.app.dashboard.seen_graphs()) == [board.app.dashboard.throughput, board.app.dashboard.latency]

@@ -50,7 +50,7 @@ async def test_wrong_steps_are_reported_and_stay_in_the_field(tmp_path):
     wrong = [
         ({"users": "10,1"}, "users: "),
         ({"users": "1,0"}, "users: 0 is outside 1 to 100000"),
-        ({"users": "1,2", "payload": "1KB,2KB"}, "a series changes one of them"),
+        ({"users": "1,2", "payload": "1KB,2KB"}, "a series changes only one of them"),
         ({"users": "1,2", "rate": "50"}, "which fixes the throughput"),
         ({"repeat": "0"}, "repeat: 0 is outside 1 to 100"),
     ]
@@ -79,6 +79,8 @@ async def test_the_header_and_the_dialog_say_what_the_next_runs_will_be(tmp_path
             "payload": "1KB",
             "warmup": "5",
             "repeat": "3",
+            "routing": "",
+            "keepalive": "40",
         }
         await board.press("escape")
         await board.emit(replace(screen_story.configuration(), payload_steps=(10, 1024, 102_400)))

@@ -91,7 +91,7 @@ async def test_many_on_a_narrow_screen_show_the_broken_ones_and_count_the_others
     async with open_screen(tmp_path, (60, 24)) as board:
         others = [replace(FAST, expression=f"write.p({percent})<50ms") for percent in range(90, 99)]
         await running(board, *others, LOST, SLOW)
-        assert row(board) == "✖ write.p(99)<50ms: 61.2 ms   and 1 … not yet, 9 ✔ held"
+        assert row(board) == "✖ write.p(99)<50ms: 61.2 ms   and 1 … not yet, 9 ✔ passed"
         long = replace(SLOW, expression="write-stress-10u: elections.first_write.p(99.99)<1234ms abort")
         await running(board, long)
         assert row(board) == "✖ elections.first_write.p(99.99)<1234ms: 61.2 ms"
@@ -115,12 +115,12 @@ async def test_after_the_run_the_row_stays_and_the_verdict_counts_them(tmp_path)
         board.app.draw(Panes.ALL)
         await board.pilot.pause()
         assert row(board) == "✖ write.p(99)<50ms: 61.2 ms   ✔ lost.count==0: 0"
-        assert "✗ write-10u failed (threshold broken)" in board.text()
+        assert "✗ write-10u failed (threshold failed)" in board.text()
         assert board.app.state.exit_code == 9
         held = board.app.state.row("write-10u")
         assert held is not None
         assert held.verdict is not None
-        assert str(held.verdict) == "failed: threshold broken"
+        assert str(held.verdict) == "failed: threshold failed"
 
 
 @pytest.mark.heavy

@@ -18,6 +18,7 @@ from confman_tui.session.events import (
     PhaseChanged,
     ProgressMade,
     ScenarioEnded,
+    ScenarioStarted,
     VerificationEnded,
     WatchModeChanged,
     WritesAcknowledged,
@@ -143,7 +144,9 @@ async def test_writes_are_judged_by_acknowledgements_not_by_readiness(tmp_path):
         assert "no write traffic" in board.text()
         now = board.clock.now
         await board.emit(screen_story.acknowledgements(now, 200))
-        assert "● writes go through · 200/s" in board.text()
+        assert "● probe writes succeed" in board.text()
+        await board.emit(ScenarioStarted("write-10u", now, 10, 15.0, 100, 1024))
+        assert "● writes succeed · 200/s" in board.text()
         board.clock.now = now + 0.2
         await board.emit(ClusterChanged(screen_story.view(now + 0.2, leader=None, term=6), 0.0))
         assert "▲ writes wait for a leader" in board.text(), "no outage yet, and nothing goes through"
@@ -151,7 +154,7 @@ async def test_writes_are_judged_by_acknowledgements_not_by_readiness(tmp_path):
         board.clock.now = now + 1.62
         window = WriteWindow(now, None, 0.05)
         await board.emit(WritesAcknowledged((), now + 1.62, window))
-        assert "✕ NO WRITES for 1.62 s" in board.text()
+        assert "✕ WRITE DOWNTIME 1.62 s" in board.text()
         assert "★ :6100 leads" in board.text(), "a leader stands there all the while"
 
 

@@ -106,7 +106,7 @@ def _name(data: RunData) -> str:
     if data.series is not None:
         return one_line(data.series.title, 120)
     if data.drill is not None:
-        return "election drill"
+        return "rolling restart" if any(one.rolling for one in data.drill.rounds) else "election drill"
     return one_line(data.result.name if data.result is not None else data.kind, 60)
 
 
@@ -161,7 +161,7 @@ def _facts(data: RunData, elections: tuple[Election, ...], verification: Verific
     writes: tuple[Fact, ...] = ()
     if gap is not None:
         several = len(_outages(data)) > 1
-        about = f"± {gap.uncertainty_s:.2f} s{', the longest time' if several else ''}; {outage_cause(gap) or word}"
+        about = f"± {gap.uncertainty_s:.2f} s{', the longest' if several else ''}; {outage_cause(gap) or word}"
         writes = (Fact("Write downtime", f"{gap.seconds:.2f}", "s", about, "warn"),)
     elif data.drill is not None or (data.result is not None and data.result.outcome.writes_ok):
         writes = (Fact("Write downtime", "none", "", word, "good"),)
@@ -190,7 +190,7 @@ def _speed_facts(result: ScenarioResult) -> tuple[Fact, ...]:
             about += f"; mean {sensible(spread.ci95_low)} … {sensible(spread.ci95_high)} (95 %)"
     kinds = [word for word, count in (("reads", outcome.reads_ok), ("writes", outcome.writes_ok)) if count]
     name = " and ".join(kinds).capitalize() or "Requests"
-    late = f"median {milliseconds(outcome.p50_us)}, slowest {milliseconds(outcome.max_us)} ms"
+    late = f"median {milliseconds(outcome.p50_us)}, max {milliseconds(outcome.max_us)} ms"
     return (
         Fact(name, rate(rps), "req/s", about, "plain" if succeeded else "bad"),
         Fact(

@@ -33,9 +33,9 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     manifest = run.manifest
     problems: list[str] = []
     if manifest.newer:
-        problems.append("A newer version of confman-tui kept this run: what it adds is not shown.")
+        problems.append("A newer version of confman-tui saved this run: what it adds is not shown.")
     if is_under_way(manifest):
-        problems.append("The run is still under way: this is what there was when the report was made.")
+        problems.append("The run is still in progress: these are its results so far.")
 
     def read(part: Callable[[], _T], instead: _T) -> _T:
         try:
@@ -58,7 +58,7 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     repeated = [one for other in earlier if (one := read(other.result, None)) is not None]
     result = reduce(combined, [*repeated, result]) if result is not None else None
     if not (result or drill or series or is_watch) and manifest.complete:
-        problems.append("The run's folder holds no figures.")
+        problems.append("The run's folder holds no results.")
     kept = Verdict(tuple(ExitReason(figures.exit_code or 0, word, word) for word in figures.reasons))
     seen = account.watched.view
     if is_watch and seen and manifest.ended:

@@ -42,7 +42,7 @@ def _axis(length_s: float) -> Axis:
 
 
 def _marks(story: Story) -> tuple[Mark, ...]:
-    warmup = [Mark(0.0, "warm-up, left out", "warmup", story.warmup_s)] if story.warmup_s else []
+    warmup = [Mark(0.0, "warm-up, not measured", "warmup", story.warmup_s)] if story.warmup_s else []
     gaps = [Mark(gap.start_s, gap.tip, "gap", gap.end_s) for gap in story.gaps]
     lines = [flag for flag in story.flags if flag.role in (Kind.FAULT, Kind.ELECTION)]
     return (*warmup, *gaps, *lines)
@@ -79,7 +79,7 @@ def _latency(story: Story) -> Graph | None:
     if not held:
         return None
     about = "Milliseconds (logarithmic), of the requests that succeeded in each second."
-    about += _coarse_words(story, "the greatest of")
+    about += _coarse_words(story, "the max of")
     return Graph("Latency", about, _axis(story.length_s), Axis.around(held), tuple(lines), _marks(story))
 
 
@@ -144,7 +144,7 @@ def _steps(election: Election) -> list[Span]:
 
 
 def _of_election(election: Election) -> tuple[Lane, Lane]:
-    leader = short_node(election.new_leader) if election.new_leader is not None else "nobody elected"
+    leader = short_node(election.new_leader) if election.new_leader is not None else "no leader elected"
     gap, end = election.without_writes_s, election.first_write_s
     spans = []
     if gap is not None:

@@ -19,7 +19,7 @@ from confman_tui.results.tables.model import NO_TABLE, Table
 
 STEPS = (
     ("lost_s", "leader lost", "leader lost"),
-    ("claim_s", "new leader named", "leader known"),
+    ("claim_s", "new leader named", "leader claim"),
     ("serving_s", "new leader elected", "elected"),
     ("first_write_s", "first write", "first write"),
     ("recover90_s", "throughput back at 90 %", "90 % of req/s"),

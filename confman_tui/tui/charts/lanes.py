@@ -192,7 +192,7 @@ def _window_text(grid: Grid, outage: Outage) -> tuple[str, int]:
     a label must not cover writes that succeeded."""
     (first, after), seconds = _window_cells(grid, outage), outage.seconds
     length = short_seconds(seconds)
-    for text in (f" no write for {length} ", f" no write {length} ", length, f"{seconds:.1f}s"):
+    for text in (f" write downtime {length} ", f" downtime {length} ", length, f"{seconds:.1f}s"):
         if len(text) <= after - first:
             return text, first + (after - first - len(text)) // 2
     return "", 0

@@ -1,4 +1,4 @@
-"""Kept runs as rows of a table: texts, order and filter. Pure: manifests in, plain values out."""
+"""Saved runs as rows of a table: texts, order and filter. Pure: manifests in, plain values out."""
 
 from __future__ import annotations
 
@@ -6,6 +6,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
+
+from rich.cells import cell_len
 
 from confman_tui.results.store.listing import FIGURES
 from confman_tui.results.store.manifest import Manifest
@@ -166,28 +168,30 @@ COLUMNS: tuple[Column, ...] = (
     Column("verdict", 22, 5, lambda row, width: fit(row.verdict, width), lambda row: row.verdict, left=True, up=True),
 )
 BY_TITLE = {column.title: column for column in COLUMNS}
+_TEXTS = ("label", "verdict", "scenario", "cluster")
+"""The columns whose width depends on the runs, in the order in which they get spare room."""
 _NARROW = {"when": 11, "label": 10, "scenario": 15, "cluster": 8, "verdict": 12}
 """Least width of a column; below that, columns are left out."""
 
 
-def columns_for(width: int) -> list[tuple[Column, int]]:
+def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[Column, int]]:
     """The columns that fit into ``width`` cells, with their widths. Texts are shortened first, then columns are left
-    out, and room that is left over goes to the texts."""
+    out, and room that is left over goes to the texts. No text column is wider than ``rows`` need."""
     widths = {column.title: column.width for column in COLUMNS}
+    for title in _TEXTS if rows else ():
+        column = BY_TITLE[title]
+        widths[title] = max(len(title) + 1, *(cell_len(column.text(row, column.width)) for row in rows))
+    full = dict(widths)
 
     def needed() -> int:
         return MARK_WIDTH + sum(cells + 1 for cells in widths.values())
 
     if needed() > width:
-        widths.update({title: cells for title, cells in _NARROW.items() if title in widths})
+        widths.update({title: min(cells, full[title]) for title, cells in _NARROW.items()})
     while len(widths) > 1 and needed() > width:
         del widths[max(widths, key=lambda title: BY_TITLE[title].rank)]
     spare = width - needed()
-    wanted = (
-        ("when", 14),
-        *((title, BY_TITLE[title].width) for title in ("label", "verdict", "scenario", "cluster", "when")),
-    )
-    for title, cells in wanted:
+    for title, cells in (*((title, full[title]) for title in _TEXTS), ("when", 14), ("when", full["when"])):
         more = min(max(cells - widths.get(title, cells), 0), max(spare, 0))
         if title == "when" and widths[title] + more < cells:
             more = 0  # part of a time would be useless

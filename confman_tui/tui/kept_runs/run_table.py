@@ -88,7 +88,7 @@ class RunTable(DataTable[Text]):
 
     def on_resize(self, event: Resize) -> None:
         """Choose the columns for the new width."""
-        if columns_for(self._room) != self._columns:
+        if columns_for(self._room, self._all) != self._columns:
             self._lay_out(self._kept())
 
     def on_data_table_header_selected(self, event: DataTable.HeaderSelected) -> None:
@@ -134,7 +134,7 @@ class RunTable(DataTable[Text]):
     def _lay_out(self, keep: str | None, *, however_far: bool = True) -> None:
         if not self.is_attached or not self.size.width:
             return
-        self._columns = columns_for(self._room)
+        self._columns = columns_for(self._room, self._all)
         self._clearing = True
         self.clear(columns=True)
         self._clearing = False

@@ -49,12 +49,13 @@ def why_not(action: str, now: Circumstances) -> str | None:
     """Why ``action`` is not available now, as one sentence for the user; None if it is."""
     state = now.state
     if now.leaving:
-        return None if action == "quit" else f"Leaving; {shown_key('quit', state.keys)} quits at once."
+        return None if action == "quit" else f"Quitting; {shown_key('quit', state.keys)} quits at once."
     if state.watched is not None and action in CHANGING:
         return "`confman-tui watch` is read-only: start without `watch` to run load or inject faults."
     if action.startswith(RUN) or action in (
         "suite",
         "workload",
+        "capacity",
         "drill",
         "sweep",
         "overrides",
@@ -83,7 +84,8 @@ def why_not(action: str, now: Circumstances) -> str | None:
         case "rounds" if not state.drill_rounds and state.drill_ended is None:
             return "No drill has been run yet."
         case "series" if state.series is None:
-            return "No series has been run yet; u with several users or payloads, or n, makes one."
+            settings, capacity = shown_key("overrides", state.keys), shown_key("capacity", state.keys)
+            return f"No series has been run yet; {settings} sets several users or rates, {capacity} finds the capacity."
         case "graphs" if not now.other_graph:
             return "All graphs are shown." if now.graphs_shown else "The screen is too small for graphs."
         case "percentiles" if state.watched is not None or not now.graphs_shown:
@@ -145,8 +147,7 @@ def _why_no_drill(state: UiState) -> str | None:
         return f"A drill injects faults. {NOT_ALLOWED}"
     voters = len(state.view.membership.voters) if state.view is not None else LEAST_NODES
     if voters < LEAST_NODES:
-        few = "this is 1" if voters == 1 else f"these are {voters}"
-        return f"A drill needs at least three voters, and {few}: without its leader no majority is left."
+        return f"A drill needs at least three voters, not {voters}: losing the leader would lose quorum."
     hurt = state.touched(DOWN_BY_US)
     for node in state.view.present if state.view is not None else ():
         if node.state in NO_ANSWER_STATES or (node.node in hurt and node.state not in WELL_STATES):
@@ -178,14 +179,14 @@ def _why_no_fault(action: str, state: UiState) -> str | None:
     if state.phase is Phase.DRILL:
         return f"The drill causes the faults; {shown_key('stop', state.keys)} stops it."
     if action in ("kill", "pause", "isolate") and action not in state.config.faults:
-        return f"Nothing says how to {action} these nodes: that takes --{action}-cmd, or --demo without --system."
+        return f"No command to {action} these nodes: give --{action}-cmd, or use --demo without --system."
     if action == "pause" and state.touched(frozenset({FaultKind.PAUSE})):
         return None
     if action == "fault":
         return None if followers(state) else "There is no follower."
     if state.view.leader_is_unlisted:
         return "The leader has no endpoint here: add it to --nodes, or use --discover."
-    return None if state.view.leader is not None else "No node leads now."
+    return None if state.view.leader is not None else "There is no leader."
 
 
 def _ended(state: UiState) -> bool:

@@ -70,12 +70,10 @@ ACTIONS: tuple[Action, ...] = (
     Action("rate_down", "less_than_sign", "rate", "Lower the rate of the running open loop by 10 %", "Load", 2),
     Action("rate_up", "greater_than_sign", "rate", "Raise the rate of the running open loop by 10 %", "Load", 2),
     Action("tier", "y", "tier", "Choose the tier: how many namespaces and keys are seeded", "Load", 12),
-    Action(
-        "overrides", "u", "users", "Users, rate, seconds, payload, warm-up and repeats of the next runs", "Load", 11
-    ),
+    Action("overrides", "u", "settings", "Set users, rate, duration, payload, repeats and routing", "Load", 11),
     Action("capacity", "z", "capacity", "Find the highest rate that meets a latency threshold", "Load", 7),
     Action("sweep", "n", "key-count sweep", "Measure reads and writes at increasing key counts", "Load", 16),
-    Action("put_back", "b", "reset data", "Remove what runs have written: the data is as seeded", "Load", 17),
+    Action("put_back", "b", "reset data", "Remove what runs have written: only the seeded keys stay", "Load", 17),
     Action("series", "g", "series graph", "Graphs and table of the last series, sweep or capacity search", "Load", 10),
     Action("leftovers", "x", "remove leftovers", "Remove the data of an earlier run that did not clean up", "Load", 3),
     Action("drill", "e", "election drill", "Kill the leader under load, several rounds, and measure", "Elections", 5),
@@ -84,7 +82,7 @@ ACTIONS: tuple[Action, ...] = (
     Action("pause", "p", "pause leader", "Pause the leader's process (SIGSTOP); again: resume it", "Elections", 6),
     Action("isolate", "i", "isolate leader", "Cut the leader's Raft links, its HTTP stays up", "Elections", 9),
     Action("fault", "f", "fault", "Inject a fault on a follower", "Elections", 8),
-    Action("revive", "r", "revive", "Bring back every node that is down or paused by us", "Elections", 1),
+    Action("revive", "r", "revive", "Undo our faults: restart, resume or reconnect every node", "Elections", 1),
     Action("members", "m", "members", "Members, their health, and what to do about each finding", "Cluster", 6),
     Action("retry", "r", "try again", "Look for the cluster again", "Cluster", 0),
     Action("demo", "d", "start the demo cluster", "Start a cluster on this machine and use it", "Cluster", 0),

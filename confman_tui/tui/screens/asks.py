@@ -21,7 +21,7 @@ class AskDialog(Dialog[Result]):
     """A dialog with a text, fields that are checked, and two buttons."""
 
     YES = "start"
-    NO = "not now"
+    NO = "cancel"
 
     def field(self, name: str, value: str, hint: str, placeholder: str = "") -> ComposeResult:
         """A field with its name on the left and a hint on the right."""

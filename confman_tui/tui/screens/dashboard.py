@@ -99,8 +99,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.plan: Plan | None = None
         self._shown_nodes: tuple[str, ...] = ()
         self._away = False
-        self._chosen = 0
-        """Which of `_choices` is shown."""
+        self._wanted: tuple[TimeGraph, ...] | None = None
+        """The page that the user chose; None: the first."""
         self._drills = False
         """Whether the drill has a row."""
         self._reads = False
@@ -165,6 +165,15 @@ class Dashboard(ScreenUnderDialogs[None]):
         return (*pages, ()) if self.table_is_a_page else tuple(pages)
 
     @property
+    def _page(self) -> tuple[TimeGraph, ...]:
+        """The page to show. Pages change with the screen's size and with what nodes report, so the user's choice is
+        found again by its last graph."""
+        pages, wanted = self._choices, self._wanted
+        if wanted is None:
+            return pages[0]
+        return next((page for page in pages if (wanted[-1] in page if wanted else not page)), pages[0])
+
+    @property
     def table_is_a_page(self) -> bool:
         """Whether the scenario table takes turns with the graphs."""
         return self.plan is not None and self.plan.graph_count > 0 and not self.plan.table and not self._watches
@@ -178,7 +187,8 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     def switch_graph(self) -> None:
         """Show another graph, in the place of the only one or of the one to the right."""
-        self._chosen = (self._chosen + 1) % len(self._choices)
+        pages = self._choices
+        self._wanted = pages[(pages.index(self._page) + 1) % len(pages)]
         self.place(force=True)
 
     def action_move(self, rows: int) -> None:
@@ -190,7 +200,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         """Show more or fewer lines in the latency graph, and bring that graph to the front."""
         self.latency.plot.all_lines ^= True
         self.latency.plot.forget()
-        self._chosen = next(place for place, graphs in enumerate(self._choices) if self.latency in graphs)
+        self._wanted = (self.latency,)
         self.place(force=True)
 
     def place(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
@@ -220,7 +230,7 @@ class Dashboard(ScreenUnderDialogs[None]):
     _placed_width = 0
 
     def _apply(self, wanted: Plan, width: int) -> None:
-        away, chosen = self._away, self._choices[self._chosen % len(self._choices)]
+        away, chosen = self._away, self._page
         if not chosen:
             wanted = with_table(wanted)
         rows = {
@@ -268,6 +278,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.table.styles.height = wanted.table
         self.log_pane.styles.height = wanted.log
         self.running_row.display = wanted.running > 0 and not away
+        self.running_row.lists_scenarios = not (self._graphs.display and self.throughput.display)
         self.offline.display = away
 
     def _place_graphs(self, wanted: Plan, chosen: tuple[TimeGraph, ...]) -> None:
@@ -303,7 +314,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             self._scenarios,
         )
         if frame.history.streaming != self._streaming:  # show their graph without a key press
-            self._streaming, self._chosen, self._shape = frame.history.streaming, 0, None
+            self._streaming, self._wanted, self._shape = frame.history.streaming, None, None
         if shape != self._shape:
             self._shape = shape
             self._shown_nodes, self._away, self._drills, self._run_is_over, self._thresholds, self._reads = shape[:6]

@@ -1,4 +1,4 @@
-"""Keys, glyphs, and what the figures mean."""
+"""Keys, glyphs, and what the metrics mean."""
 
 from __future__ import annotations
 
@@ -20,34 +20,37 @@ from confman_tui.tui.keys.table import LIVE, KeyTable
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import wrap
 
-_FIGURES = (
-    ("writes go through", "based on acknowledged writes, of the scenario and of a small probe"),
+_METRICS = (
+    ("writes succeed", "acknowledged writes of the run; between runs, of a probe that writes once a second"),
     ("healthy, degraded", "degraded: a member is down or over a limit; unavailable: no write can succeed"),
     ("ping", "latency of a node's health check; the bars show the last minute"),
     ("lag", "entries that the leader has committed and a member has not applied"),
-    ("loop lag", "how late the load generator's event loop runs"),
+    ("event-loop lag", "how late the load generator's event loop runs"),
     ("req/s, p50 … p99", "of the last second while a scenario runs, of the whole run afterwards"),
-    ("latency", "from our own recorder, in ms; successful requests only"),
+    ("latency", "in ms, of successful requests only"),
     ("rate", "open loop: requests per second, sent regardless of responses"),
     ("latency with a rate", "from when a request was due; uncorrected: from when it was sent"),
     ("waiting", "scheduled, but no user is free; unsent requests are counted at the end"),
     ("max, failed", "of the run so far"),
-    ("keys", "what the cluster held before the run: reads slow down with it"),
+    ("keys", "keys in the cluster when the run started"),
+    ("change", "of req/s against the previous comparable run; grey if it may be noise"),
+    ("lost", "acknowledged writes that were missing when read back after the run"),
+    ("campaign", "the node started an election as a candidate, in the last minute"),
     ("knee", "where more users stop adding throughput, or larger payloads start to cost it"),
     ("± 95 %", "half the confidence interval of the mean over repeated runs"),
     ("within the noise", "a difference no larger than the spread of repeated runs explains"),
-    ("write downtime", "from the last acknowledgement before to the first one after"),
+    ("write downtime", "the cluster accepted no write: from one acknowledged write to the next"),
     ("client stall", "the longest that one user went without a success, think time excluded"),
     ("reads", "▁ fresh, ▓ stale (an overwritten value, with its age), also in its node's lane, × no node answers"),
     ("thresholds", "✔ passed, ✖ failed or unknown, … not yet, with the present value (--threshold)"),
-    ("generator", "amber ▲ when this program, not the cluster, is the limit: the row keeps the mark"),
+    ("load generator", "▲ when this program, not the cluster, limits throughput; the run gets a warning"),
 )
 
 _PANE_KEYS = (
     ("tab", "the next pane: timeline, table, events"),
     ("↑ ↓", "in the table: choose a scenario; enter opens its details from any pane"),
     ("↑ ↓ pgup pgdn", "in the events: choose a line; esc: the newest again"),
-    ("← →", "in the timeline: move the cursor; esc takes it away"),
+    ("← →", "in the timeline: move the cursor; esc hides it"),
     ("esc", "after going back in time: back to live"),
     ("mouse", "keys in the last line, rows and the timeline can be clicked"),
 )
@@ -108,8 +111,8 @@ class HelpDialog(Dialog[None]):
         columns.heading("Nodes")
         for state, words in STATE_HELP.items():
             columns.entry(f"{STATE_GLYPHS[state]} {STATE_WORDS[state]}", words, self.look.state(state))
-        columns.heading("Figures")
-        for name, words in _FIGURES:
+        columns.heading("Metrics")
+        for name, words in _METRICS:
             columns.entry(name, words, self.look.strong)
         return columns.lines
 

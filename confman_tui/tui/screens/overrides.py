@@ -27,8 +27,8 @@ class OverridesDialog(AskDialog[Settings]):
     """Asks for the settings of the next runs. Each field takes what the flag of its name takes; an empty one is the
     default."""
 
-    YES = "use these"
-    NO = "leave as it was"
+    YES = "apply"
+    NO = "cancel"
 
     def __init__(self, present: ConfigurationChanged) -> None:
         super().__init__()
@@ -39,15 +39,15 @@ class OverridesDialog(AskDialog[Settings]):
         users = ", ".join(map(str, present.user_steps)) or _number(present.users)
         rate = ", ".join(map(str, present.rate_steps)) or _number(present.rate)
         payload = ", ".join(map(_size, present.payload_steps)) or _size(present.payload_bytes)
-        with Box("the next runs", "tab · enter · esc"):
+        with Box("settings of the next runs", "tab · enter · esc"):
             yield from self.field("users", users, "1, 10, 50: a series", "per scenario")
             yield from self.field("rate", rate, "req/s; 100, 200: a series", "closed loop")
             yield from self.field("duration", _number(present.duration_s), "such as 30 or 2m", "per scenario")
             yield from self.field("payload", payload, "10, 1KB, 1MB: a series", "1KB")
-            yield from self.field("warmup", _number(present.warmup_s), "seconds, left out", "0")
+            yield from self.field("warmup", _number(present.warmup_s), "seconds, not measured", "0")
             yield from self.field("repeat", str(present.repeat), "runs of each scenario", "1")
             yield from self.field("routing", present.routing or "", "round-robin, pinned", "healthy")
-            yield from self.field("keepalive", _number(present.keepalive_s), "s, drops a silent node", "40")
+            yield from self.field("keepalive", _number(present.keepalive_s), "round-robin timeout, s", "40")
             yield from self.buttons()
 
     def on_mount(self) -> None:

@@ -12,7 +12,7 @@ from confman_tui.tui.text import Part, clean, fit, line
 LATELY_S = 4.0
 """Durations are from the latest scrape and those that ended up to this long before it, in seconds."""
 NEWS_S = 60.0
-"""Candidacies, pre-votes and snapshots are shown for this long."""
+"""Campaigns, pre-votes and snapshots are shown for this long."""
 STALE_S = 15.0
 """After this long without a successful scrape nothing is shown."""
 
@@ -33,7 +33,7 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
         parts += [_durations("heartbeat", lately.heartbeats, 0, look), _durations("fsync", lately.flushes, 2, look)]
         parts.append(Part(f"{lately.pending} pending" if lately.pending else "", look.text, 5))
     if minute is not None:
-        parts.append(Part(_counted(minute.to_candidate, "candidacy", "candidacies"), look.warn, 1))
+        parts.append(Part(_counted(minute.to_candidate, "campaign", "campaigns"), look.warn, 1))
         parts.append(Part(_counted(minute.pre_votes, "pre-vote", "pre-votes"), look.text, 4))
         parts.append(Part(_counted(minute.slow_applies, "slow apply", "slow applies"), look.warn, 2))
         parts.append(Part("log compaction" if minute.deleted_bytes else "", look.dim, 3))

@@ -165,7 +165,7 @@ def _facts(frame: Frame, view: NodeView, look: Look) -> list[Part]:
     if view.state in FAILED_STATES:
         start = view.last_answer if view.state is NodeState.SILENT and view.last_answer is not None else view.since
         if start is not None:
-            word = "silent for" if view.state is NodeState.SILENT else "for"
+            word = "no response for" if view.state is NodeState.SILENT else "for"
             parts.append(Part(f"{word} {numbers.short_seconds(frame.now - start)}", look.state(view.state), 0))
         if view.term is not None:
             parts.append(Part(f"last seen in term {view.term}", look.dim, 3, f"term {view.term}"))
@@ -175,7 +175,7 @@ def _facts(frame: Frame, view: NodeView, look: Look) -> list[Part]:
     parts.append(Part("ready" if view.ready else "not ready", look.text if view.ready else look.warn, 2))
     parts.append(term)
     if view.state is NodeState.FOLLOWER_OF_DEAD and view.names_leader:
-        parts.append(Part(f"names {name_of(view.names_leader, frame.state.names)}", look.state(view.state), 1))
+        parts.append(Part(f"follows {name_of(view.names_leader, frame.state.names)}", look.state(view.state), 1))
     parts += _vitals(frame, view.node, look)
     if view.since is not None:
         parts.append(Part(f"since {numbers.time_of_day(view.since, 0)}", look.dim, 3))

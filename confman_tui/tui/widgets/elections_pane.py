@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.tui.colours import Look
-from confman_tui.tui.election_card import one_line
+from confman_tui.tui.election_card import one_line, seconds_of
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.widgets.lines import FrameLines
@@ -31,12 +31,14 @@ class ElectionsPane(FrameLines):
 
     def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
         state = frame.state
+        held = (election for election in state.elections if not election.stalled)
+        done = sorted(held, key=lambda election: election.origin, reverse=True)[:height]
+        whole_s = max(map(seconds_of, done), default=0.0)
         lines = []
         if state.election_now is not None:
-            lines.append(one_line(state.election_now, state.names, width, look, now=frame.now))
-        held = (election for election in state.elections if not election.stalled)
-        done = sorted(held, key=lambda election: election.origin, reverse=True)
-        lines += [one_line(election, state.names, width, look) for election in done[:height]]
+            whole_s = max(whole_s, frame.now - state.election_now.origin)
+            lines.append(one_line(state.election_now, state.names, width, look, whole_s=whole_s, now=frame.now))
+        lines += [one_line(election, state.names, width, look, whole_s=whole_s) for election in done]
         if not lines:
             kill, drill = (shown_key(action, state.keys) for action in ("kill", "drill"))
             way = (

@@ -1,4 +1,4 @@
-"""The two lines at the top: first the program, the cluster and its data; then whether writes go through, the leader and
+"""The two lines at the top: first the program, the cluster and its data; then whether writes succeed, the leader and
 the present activity."""
 
 from __future__ import annotations

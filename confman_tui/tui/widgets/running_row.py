@@ -12,6 +12,7 @@ from confman_tui.tui import verdict
 from confman_tui.tui.colours import Look
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.rows import Row, RowStatus
+from confman_tui.tui.scenario_menu import other_runs
 from confman_tui.tui.state import UiState
 from confman_tui.tui.text import Part, line
 from confman_tui.tui.widgets.change import change_of, change_style
@@ -32,14 +33,15 @@ class RunningRow(FrameLines):
     def __init__(self, start_keys: str, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self._start_keys = start_keys
+        self.lists_scenarios = True
+        """False while the throughput graph lists them."""
 
     def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
-        rows = tuple(frame.state.rows.values())
         row = row_shown(frame.state)
         if row is None and frame.state.replayed:
             return (line(width, [Part("no scenario has run yet", look.dim)]),)
         if row is None:
-            return self._offer(rows, width, height, look)
+            return self._offer(frame.state, width, height, look)
         fields = row_fields(frame, row)
         running = row.status is RowStatus.RUNNING
         style = f"bold {look.accent}" if running else look.text
@@ -66,7 +68,7 @@ class RunningRow(FrameLines):
         if figures and (change := change_of(row.result)) is not None:
             figures.insert(1, Part(fields["change"], change_style(change, look), 2))
         if figures and fields.get("uncorr"):
-            figures.append(Part(f"uncorrected p99 {fields['uncorr']}", look.text, 3, f"unc. {fields['uncorr']}"))
+            figures.append(Part(f"uncorrected p99 {fields['uncorr']}", look.text, 3, f"uncorr. {fields['uncorr']}"))
         if running and frame.state.phase is Phase.VERIFYING:
             words = f"{fields['requests']} requests; results follow after verification"
             return (line(width, head, right), line(width, [Part(" ", ""), Part(words, look.dim)], gap=""))[:height]
@@ -78,23 +80,23 @@ class RunningRow(FrameLines):
             return (line(width, head, right),)
         return (line(width, head, right), line(width, [Part(" ", ""), *figures, Part("ms", look.dim, 5)]))[:height]
 
-    def _offer(self, rows: Sequence[Row], width: int, height: int, look: Look) -> Sequence[Content]:
-        """Each scenario's key and name or, if they don't fit, only the keys."""
-        lines: list[list[Row]] = [[]]
+    def _offer(self, state: UiState, width: int, height: int, look: Look) -> Sequence[Content]:
+        """The key and name of each run or, if they don't fit, only the scenarios' keys."""
+        scenarios = [(row.scenario.key, row.scenario.name) for row in state.rows.values()]
+        lines: list[list[tuple[str, str]]] = [[]]
         used = 0
-        for row in rows:
-            needed = len(row.scenario.key) + 1 + cell_len(row.scenario.name) + (2 if lines[-1] else 0)
+        for key, name in scenarios if self.lists_scenarios else other_runs(state):
+            needed = len(key) + 1 + cell_len(name) + (2 if lines[-1] else 0)
             if lines[-1] and used + needed > width:
                 lines.append([])
                 used, needed = 0, needed - 2
-            lines[-1].append(row)
+            lines[-1].append((key, name))
             used += needed
         if len(lines) > height or used > width:
             return (line(width, [Part(f"{self._start_keys} start a scenario", look.text)]),)
         return [
             Content("  ").join(
-                Content.assemble((row.scenario.key, f"bold {look.accent}"), (f" {row.scenario.name}", look.text))
-                for row in group
+                Content.assemble((key, f"bold {look.accent}"), (f" {name}", look.text)) for key, name in group
             )
             for group in lines
         ]

@@ -24,8 +24,6 @@ from confman_tui.tui.widgets.change import change_of, change_style
 from confman_tui.tui.widgets.lines import Lines
 from confman_tui.tui.widgets.row_fields import row_fields
 
-_WORDS = ("none", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten")
-
 
 @dataclass(frozen=True, slots=True)
 class Column:
@@ -122,7 +120,7 @@ class ScenarioTable(Lines, can_focus=True):
         rows, key = frame.state.rows.values(), shown_key("details", frame.state.keys)
         bound = any(row.limit for row in rows)
         words = [BOUND] * bound + [label_of(row.verdict.why) for row in rows if row.verdict and row.verdict.why]
-        hint = f"▲ {words[0]}: {key} says why" if words else ""
+        hint = f"▲ {words[0]}: {key} for details" if words else ""
         if hint != (self.border_subtitle or ""):
             self.border_subtitle = hint
         self.redraw()
@@ -182,9 +180,8 @@ class ScenarioTable(Lines, can_focus=True):
         suite = [row for row in frame.state.rows.values() if row.scenario.in_suite]
         if suite and len(lines) < height:
             self._places.append(None)
-            word = _WORDS[len(suite)] if len(suite) < len(_WORDS) else str(len(suite))
             queued = len(frame.state.waiting)
-            fields = {"scenario": f"  all {word}", "time": f"{queued} to go" if queued else ""}
+            fields = {"scenario": f"  all {len(suite)} defaults", "time": f"{queued} to go" if queued else ""}
             key = " " if frame.state.replayed else shown_key("suite", frame.state.keys)
             values = (f" {key}", *(fields.get(column.title, "") for column in columns))
             lines.append(_cells(values, columns, f"bold {look.accent}", look.text, self._gap))

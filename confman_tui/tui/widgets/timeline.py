@@ -224,7 +224,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             term = "" if moment.term is None else f", term {moment.term}"
             parts.append((leads + term, "alarm" if moment.leader is None else term_role(moment.term)))
         if moment.outage is not None:
-            parts.append((f"no write for {short_seconds(moment.outage.seconds)}", "alarm"))
+            parts.append((f"write downtime {short_seconds(moment.outage.seconds)}", "alarm"))
             if cause := outage_cause(moment.outage, lambda node: name_of(node, self._names)):
                 parts.append((clean(cause, 60), "warn"))
         elif moment.acks_per_s >= 0.5:
@@ -234,7 +234,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         for node, state in moment.states.items():
             if node != moment.leader:
                 parts.append((f"{STATE_GLYPHS[state]} {name_of(node, self._names)} {STATE_WORDS[state]}", ""))
-        return parts if len(parts) > 1 else [*parts, ("nothing known", "dim")]
+        return parts if len(parts) > 1 else [*parts, ("no data", "dim")]
 
 
 def _legend(axis: TimeAxis, history: History) -> list[TitlePart]:

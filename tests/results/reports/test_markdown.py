@@ -53,10 +53,10 @@ def test_the_texts_of_nodes_stay_texts(tmp_path):
     assert "<script" not in text
     assert "<img" not in text
     assert "&#60;script&#62;" in text
-    rows = [line for line in text.splitlines() if line.startswith("| ") and "script" in line]
-    # a pipe of theirs begins no cell
-    assert rows
-    assert all(row.count("|") in (3, 4, 8, 13) for row in rows)
+    tables = [table.splitlines() for table in re.findall(r"(?m)(?:^\|.*\n)+", text) if "script" in table]
+    assert tables
+    for heading, *rows in tables:
+        assert {row.count("|") for row in rows} == {heading.count("|")}, "a pipe in a node's text begins no cell"
 
 
 @settings(deadline=None)

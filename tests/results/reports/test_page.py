@@ -112,8 +112,8 @@ def test_thresholds_stand_above_the_graphs_the_broken_first():
     held = ThresholdResult("write.p(99)<200ms", ThresholdState.HELD, Unit.MICROSECONDS, 200_000, 110_400)
     broken = ThresholdResult("write.p(99)<50ms", ThresholdState.BROKEN, Unit.MICROSECONDS, 50_000, 110_400)
     page = html([report_of(RunData("one", result=result(thresholds=(held, broken))))])
-    assert "failed: threshold broken" in page
-    assert "failed (threshold broken): " in page
+    assert "failed: threshold failed" in page
+    assert "failed (threshold failed): " in page
     places = [page.index(words) for words in ("✖ write.p(99)&lt;50ms", "✔ write.p(99)&lt;200ms", "Caveats")]
     assert places == sorted(places)
 

@@ -59,13 +59,13 @@ def test_the_lanes_have_the_moments_of_the_recorded_events(minute):
     ]
     assert found["term"] == [("6", 0.1, 22.8), ("7", 22.8, 60.0)]
     assert found["writes"] == [("2.34 s", 20.42, 22.76)]
-    assert found["127.0.0.1:6100"] == [("leader", 0.0, 20.42), ("refused", 20.42, 60.0)]
+    assert found["127.0.0.1:6100"] == [("leader", 0.0, 20.42), ("down", 20.42, 60.0)]
 
 
 def test_without_events_all_is_known_to_the_second(minute):
     found = lanes(story_of(minute, Account(), (), ()))
     assert [span[1:] for span in found["leader"]] == [(0.0, 20.0), (20.0, 22.0), (22.0, 60.0)]
-    assert [label for label, *_ in found["127.0.0.1:6100"]] == ["leader", "refused", "follower"]
+    assert [label for label, *_ in found["127.0.0.1:6100"]] == ["leader", "down", "follower"]
 
 
 def test_a_day_is_drawn_in_few_points(minute):

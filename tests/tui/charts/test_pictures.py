@@ -200,11 +200,11 @@ def test_the_length_of_a_window_stands_in_it():
         history.apply(events.WritesAcknowledged(((T0 + slot * 0.05, 5),), T0 + slot * 0.05 + 0.1))
     history.apply(events.WindowClosed(WriteWindow(T0 + 10, T0 + 16.24, 0.05)))
     axis = TimeAxis(T0, T0 + 30, T0 + 30)
-    assert " no write for 6.24 s " in lane_texts(history, axis)[3]
-    assert "▒" in lane_texts(history, axis)[3]
+    assert " write downtime 6.24 s " in lane_texts(history, axis)[3]
+    assert "▒ downtime 6.24 s ▒" in lane_texts(history, TimeAxis(T0, T0 + 34, T0 + 34))[3]
     narrow = lane_texts(history, TimeAxis(T0 - 30, T0 + 30, T0 + 30), width=70)[3]
     assert "6.24 s" in narrow
-    assert "no write for" not in narrow
+    assert "downtime" not in narrow
     far = lane_texts(history, TimeAxis(T0 - 570, T0 + 30, T0 + 30), width=60)[3]
     assert "▒" in far
     assert "6.2" not in far, "a text of four cells would look like 44 seconds"

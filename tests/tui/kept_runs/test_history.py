@@ -73,10 +73,10 @@ async def test_h_shows_the_runs_newest_first_and_what_is_asked_is_seen_whole(siz
                 assert words in text
             assert text.count("write-10u") >= 3
             if size[0] >= 120:
-                for words in ("before the fix", "205.9", "1.62 s", "req/s", "no writes", "verdict", "passed"):
+                for words in ("before the fix", "205.9", "1.62 s", "req/s", "downtime", "verdict", "passed"):
                     assert words in text
             await board.press("l")
-            assert "esc  not now" in board.text()
+            assert "esc  cancel" in board.text()
             await board.press("escape", "space", "space", "space", "d")
             assert "n  no" in board.text()
             assert board.text().count("-write-10u-small") >= 3
@@ -267,7 +267,7 @@ async def test_kept_runs_are_not_read_while_load_is_made_here(tmp_path):
             board.app.clear_notifications()
             await board.press(key)
             assert board.app.screen is screen, "a run that began meanwhile: what is there can be looked at"
-            assert "Not beside write-10u" in board.toasts()[-1]
+            assert "Not during write-10u" in board.toasts()[-1]
 
 
 async def test_the_screen_goes_on_while_a_slow_disk_is_read(tmp_path, monkeypatch):

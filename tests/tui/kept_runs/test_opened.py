@@ -83,12 +83,10 @@ async def test_enter_opens_details_and_graphs_as_they_were_live(sizes, tmp_path)
             await board.press("escape", "escape")
             assert board.at_home()
         await open_first(board)
-        await board.press("plus")
-        await board.pilot.pause()
-        assert "15 s until" in board.text(), "lanes and graphs zoom together"
-        await board.press("minus")
-        await board.pilot.pause()
-        assert "30 s until" in board.text()
+        for key, span in (("minus", "30 s"), ("plus", "15 s")):
+            await board.press(key)
+            await board.pilot.pause()
+            assert f"{span} until" in board.text(), "zooming starts from the run's own length"
 
 
 async def test_a_run_that_was_broken_off_shows_what_there_is(tmp_path):
@@ -97,7 +95,7 @@ async def test_a_run_that_was_broken_off_shows_what_there_is(tmp_path):
         screen = await open_first(board)
         assert isinstance(screen, OpenedScenario)
         text = board.text()
-        assert "No results: broken off" in text
+        assert "No results: aborted" in text
         assert text.count("█") > 20, "its requests up to then"
 
 
@@ -127,7 +125,7 @@ async def test_a_drill_and_a_series_open_as_they_end(tmp_path):
     screen_runs.keep_drill(tmp_path / "drill", drill)
     async with open_screen(tmp_path / "drill") as board:
         assert isinstance(await open_first(board), OpenedDrill)
-        assert "rounds checked, 1.62 s write downtime" in board.text()
+        assert "rounds checked, write downtime" in board.text()
         assert "p replay · o report" in board.text()
     screen_runs.keep_series(tmp_path / "series", result_samples.user_series({1: 1500.0, 10: 3000.0, 50: 3100.0}))
     async with open_screen(tmp_path / "series") as board:

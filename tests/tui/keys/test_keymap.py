@@ -27,7 +27,7 @@ def test_wrong_keys_are_named(keymap, said):
 
 
 @pytest.mark.parametrize(
-    "keymap", [{}, {"kill": "f9"}, {"kill": "K,f9"}, {"stop": "k", "kill": "s"}, {"help": "m,question_mark"}]
+    "keymap", [{}, {"kill": "f9"}, {"kill": "K,f9"}, {"stop": "k", "kill": "s"}, {"help": "f1,question_mark"}]
 )
 def test_right_keys_pass(keymap):
     assert check_keymap(keymap) == keymap

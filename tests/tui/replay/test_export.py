@@ -64,7 +64,7 @@ def terminal(texts, columns, rows):
                 if part[-1] == "H":
                     y, x = [int(one) - 1 for one in part[2:-1].split(";")] if part[2:-1] else [0, 0]
                 continue
-            assert part.isprintable(), repr(part)
+            assert part.isprintable() or part == "\N{NO-BREAK SPACE}", repr(part)
             assert x < columns, "beyond the edge"
             cells[y][x] = part
             x += 1
@@ -120,7 +120,7 @@ def test_wrong_input_is_named(tmp_path, capsys):
         ("export", run, run): "export takes one run, not 2",
         ("export", "nonsense"): "no run in",
         ("export", "latest"): "holds no events.ndjson.gz",
-        ("export", run, "--format", "html"): "export writes asciicast; html is what report writes",
+        ("export", run, "--format", "html"): "export writes asciicast, history; html is what report writes",
         ("report", run, "--format", "asciicast"): "report writes html, markdown, junit; asciicast is what export",
         ("export", run, "--format", "gif"): "is not known; choose from",
         ("export", run, "--size", "10x10"): "must be columns and rows from 60x20 to 250x100",
