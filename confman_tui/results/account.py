@@ -309,16 +309,16 @@ def outage_cause(outage: Outage, name: Name = short_node) -> str:
 
 
 def return_words(back: NodeReturn, name: Name = short_node) -> str:
-    """``127.0.0.1:6100 back: answers after 0.02 s, …, caught up after 0.11 s; writes at 62 % for 1.4 s``."""
+    """``127.0.0.1:6100 back: responds after 0.02 s, …, caught up after 0.11 s; writes at 62 % for 1.4 s``."""
     cost = cost_words(back) if back.over else "the run ended before it had recovered"
     return f"{name(back.node)} back: {'; '.join(filter(None, (steps_words(back), cost)))}"
 
 
 def steps_words(returned: NodeReturn) -> str:
-    """The steps and their times, such as ``answers after 0.02 s, follows after 0.05 s, caught up after 0.11 s``; the
+    """The steps and their times, such as ``responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s``; the
     first step that was not seen is named last."""
     steps = (
-        ("answers", "no answer", returned.answers_s),
+        ("responds", "no response", returned.answers_s),
         ("follows", "does not follow", returned.follows_s),
         ("caught up", "not seen to catch up", returned.caught_up_s),
     )

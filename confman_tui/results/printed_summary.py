@@ -27,7 +27,10 @@ def runs_summary(
     tables = [results_table(results, verbose=verbose)] if results else []
     tables += [series_table(one, verbose=verbose) for one in series]
     runs = [*results, *(run for one in series for point in one.points for run in point.results)]
-    return "\n\n".join(["\n".join(map(wrapped, verdicts)), *tables]) + _footer(runs, verbose=verbose)
+    blocks = ["\n".join(map(wrapped, verdicts)), *tables]
+    # a capacity search ends with its result
+    blocks[0 if series and series[-1].capacity else -1] += _footer(runs, verbose=verbose)
+    return "\n\n".join(blocks)
 
 
 def drill_summary(ended: DrillEnded, load: ScenarioResult | None, *, verbose: bool) -> str:

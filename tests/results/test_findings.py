@@ -25,7 +25,7 @@ def test_an_unknown_check_reaches_verdict_summary_and_reports(tmp_path, status, 
     store = RunStore(tmp_path)
     run = store.find("latest")
     assert verdict_of(run.result()).exit_code == code
-    assert finding_lines([run.result()])[-1].endswith(f"locks {status}: 2 holders")
+    assert any(line.endswith(f"locks {status}: 2 holders") for line in finding_lines([run.result()]))
     for format in ("html", "markdown", "junit"):
         text = report_text(store, [run], format)
         assert f"{status}: 2 holders" in text

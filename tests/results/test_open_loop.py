@@ -101,7 +101,7 @@ def test_the_table_shows_both_and_what_never_began():
     assert "write-10u: 200 requests/s target, changed once, to 220 at the end; max send delay" in text
     assert "45 of 1,377 requests were scheduled but never sent" in text
     assert "served after a redirect: 1,268 requests; redirects added 0.45 ms (median), max" in text
-    assert "with --rate, latency counts from a request's scheduled time" in lines[-1]
+    assert "at a fixed rate, latency counts from the scheduled time" in lines[-1]
     assert max(len(line) for line in lines) <= 100
     assert text.count("uncorrected") == 2
     assert not any(line.startswith(("read-10u: ", "▲ read-10u")) for line in lines), "a closed loop needs no note"

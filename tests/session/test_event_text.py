@@ -147,14 +147,14 @@ def test_an_election_without_an_injected_fault_states_its_cause():
 def test_a_return_has_a_line_for_its_steps_and_one_for_what_it_cost():
     found = result_samples.node_return()
     steps = line(ReturnMeasured(replace(found, over=False)))
-    assert steps.text == "recovery of :6100: answers after 0.02 s, follows after 0.05 s, caught up after 0.11 s"
+    assert steps.text == "recovery of :6100: responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s"
     assert steps.at == found.at + 0.11
     cost = "writes at 62 % for 1.4 s, 3 writes failed, leader lost again after 0.31 s"
     assert line(ReturnMeasured(found)).text == f"recovery of :6100: {cost}"
     free = replace(found, dip_s=0.0, writes_failed=0, election_s=None)
     assert line_of(ReturnMeasured(free), port, (), 160.0) is None
     away = line(ReturnMeasured(replace(found, over=False, follows_s=None, caught_up_s=None)))
-    assert (away.text, away.level) == ("recovery of :6100: answers after 0.02 s, does not follow", Level.WARNING)
+    assert (away.text, away.level) == ("recovery of :6100: responds after 0.02 s, does not follow", Level.WARNING)
 
 
 def test_a_verification_names_the_nodes_that_it_leaves_out():

@@ -14,7 +14,8 @@ def durability_finding(v: Verification) -> Finding:
     """What the read-back of a run's writes shows."""
     nodes = f" from {v.nodes_read} of {v.nodes} node{'s' * (v.nodes != 1)}" * bool(v.nodes)
     rejected = f", {v.refused:,} rejected" * (v.refused > 0 and v.checked > v.acknowledged)
-    counts = f"{v.acknowledged:,} acknowledged{rejected}, {v.checked:,} read back{nodes}"
+    keys = " keys" * (v.judged and 1 < v.checked < v.acknowledged)  # overwrites share a key
+    counts = f"{v.acknowledged:,} acknowledged{rejected}, {v.checked:,}{keys} read back{nodes}"
     more = {"stale": v.stale, "on too few nodes": v.unproven, "not caught up": v.not_caught_up, "late": v.late}
     counts += "".join(f", {count:,} {what}" for what, count in more.items() if count)
     counts += f"; {v.unknown:,} indeterminate, {v.recovered:,} applied" * bool(v.unknown)

@@ -11,6 +11,7 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import Table, Tone
 
 GLYPHS = {Status.PASSED: "✓", Status.WARNING: "▲", Status.INCONCLUSIVE: "?", Status.FAILED: "✗"}
+_EVIDENCE_SHOWN = 2
 _TONES: dict[Status, Tone] = {Status.PASSED: "good", Status.FAILED: "bad"}
 
 
@@ -20,14 +21,17 @@ def finding_line(finding: Finding, scenario: str = "") -> str:
 
 
 def finding_lines(results: Sequence[Ended]) -> list[str]:
-    """One line per check. Among several scenarios, one that fails a check or leaves it open gets its own line."""
+    """One line per check, and the first evidence of a violation. Among several scenarios, one that fails a check or
+    leaves it open gets its own line."""
     named = [one for one in results if isinstance(one, ScenarioResult) and len(results) > 1]
     bad = [(finding, one.name) for one in named for finding in findings_of(one) if finding.exit_code]
-    return [
-        f"{GLYPHS[finding.status]} {finding_line(finding, name)}"
-        for whole in findings_of(*results)
-        for finding, name in [pair for pair in bad if pair[0].check == whole.check] or [(whole, "")]
-    ]
+    lines = []
+    for whole in findings_of(*results):
+        for finding, name in [pair for pair in bad if pair[0].check == whole.check] or [(whole, "")]:
+            lines.append(f"{GLYPHS[finding.status]} {finding_line(finding, name)}")
+            if finding.status is Status.FAILED:
+                lines += [f"  {one_line(note, 600)}" for note in finding.evidence.notes[:_EVIDENCE_SHOWN]]
+    return lines
 
 
 def findings_table(findings: Sequence[Finding]) -> Table:

@@ -36,7 +36,7 @@ from confman_tui.results.thresholds.words import threshold_lines
 
 _HEADING = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
 _LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"
-_OPEN_LOOP_LEGEND = "with --rate, latency counts from a request's scheduled time; uncorrected: from when it was sent"
+_OPEN_LOOP_LEGEND = "at a fixed rate, latency counts from the scheduled time; uncorrected: from the time of sending"
 
 
 def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) -> str:

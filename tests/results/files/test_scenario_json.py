@@ -88,7 +88,8 @@ _KEYS = {
         "writes_failed election_s new_leader over"
     ),
     "availability": "node unserved_s times basis reads_failed",
-    "faults": "effect_s confirmed_by recovered_s returned_early_s kind node offset_s by amount step planned_s not_done command",
+    "faults": "kind node offset_s by amount step planned_s not_done command "
+    "effect_s confirmed_by recovered_s returned_early_s",
     "reasons": "exit_code word text",
     "troubles": "code text word",
     "thresholds": "expression state unit limit value why aborted",

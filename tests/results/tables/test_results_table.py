@@ -164,7 +164,10 @@ def test_tiers_stand_apart():
             Verification(acknowledged=9, checked=9, phantom=1),
             "failed: 1 refused write present (9 acknowledged, 9 read back",
         ),
-        (Verification(acknowledged=9, checked=3, stale=2), "warning: 0 lost (9 acknowledged, 3 read back, 2 stale"),
+        (
+            Verification(acknowledged=9, checked=3, stale=2),
+            "warning: 0 lost (9 acknowledged, 3 keys read back, 2 stale",
+        ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=3, nodes=3, diverged=1),
             "failed: 1 acknowledged write different on a node for good (9 acknowledged",
@@ -236,7 +239,7 @@ def test_returns_and_nodes_without_reads_are_named_where_there_were_any():
     quiet = NodeAvailability(result_samples.NODES[1], 0.0, 0, Basis.POLLS)
     found = result_samples.result(returns=(result_samples.node_return(),), availability=(*availability, quiet))
     lines = " ".join(results_table([found]).split())
-    steps = "answers after 0.02 s, follows after 0.05 s, caught up after 0.11 s; writes at 62 % for 1.4 s"
+    steps = "responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s; writes at 62 % for 1.4 s"
     assert f"127.0.0.1:6100 back: {steps}" in lines
     assert "write-10u: 127.0.0.1:6100 served no reads for 5.2 s while others did (by polls)" in lines
     assert "127.0.0.1:6200 served" not in lines
