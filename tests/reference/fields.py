@@ -1,0 +1,176 @@
+"""The tables of JSON fields and CSV columns."""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import Any
+
+from confman_tui.load.generator_use import GAUGES
+from confman_tui.load.run_model import Cause
+from confman_tui.settings.options import SETTINGS
+from tests.reference.blocks import MANUAL, blocks_of, replace_blocks, rows_of, table
+
+PAGES = (MANUAL / "JSON.md", MANUAL / "FILES.md")
+
+OBJECTS = {
+    "result": {"scenarios": "scenario", "series": "series"},
+    "series": {"points[].results": "scenario"},
+    "scenario": {
+        "elections": "election",
+        "returns": "recovery",
+        "faults": "fault",
+        "node_metrics": "node metrics",
+        "outages[].fault": "fault event",
+        "generator": "generator",
+    },
+    "drill": {"rounds": "round"},
+    "round": {"election": "election", "back": "recovery"},
+    "runs": {"runs": "manifest"},
+    "runs show": {"run": "manifest", "result": "scenario", "series": "series", "drill": "drill"},
+    "generator": dict.fromkeys((*GAUGES, "worker_cpu.*", "node_cpu.*"), "gauge"),
+    "node metrics": dict.fromkeys(("heartbeats", "appends", "applies", "flushes"), "timing"),
+    "compare": {"comparisons": "comparison"},
+    "comparison": {"old": "side", "new": "side", "metrics": "compared metric"},
+    "health": {"findings": "health finding"},
+    "reads verdict": {"broken[].fault": "fault event"},
+}
+"""For each table, the fields whose objects have a table of their own. Other objects are listed with dotted paths."""
+_ANYWHERE = {
+    "verification": "verification",
+    "reads_verdict": "reads verdict",
+    "findings": "finding",
+    "thresholds": "threshold",
+    "availability": "availability",
+    "cluster": "cluster",
+}
+_OWN = {("manifest", "cluster")}
+"""Exceptions to `_ANYWHERE`."""
+_SHARED = {
+    "verdict": ({"scenario", "drill", "series"}, {"state", "exit_code", "reasons", "findings"}),
+    "environment": ({"scenario", "series"}, {"version", "cluster", "settings", "versions", "machine"}),
+}
+"""Fields that several documents have at their top level, and that are described once."""
+_MAPS = {
+    "scenario": {
+        *("failures_by_cause", "election_causes", "operations", "per_node", "error_texts", "repeated", "histograms"),
+    },
+    "generator": {"worker_cpu", "node_cpu"},
+    "verification": {"broken[].holds"},
+    "reads verdict": {"stale_by_node"},
+    "series": {"slopes", "slopes.*"},
+    "drill": {"spread"},
+    "environment": {"versions", "settings.keys"},
+    "manifest": {"versions"},
+    "watch": {"elections"},
+}
+"""Objects whose values all have one shape. Their keys are data, or else must be named in the object's description."""
+_SETTINGS = {f"settings.{setting.field}" for setting in SETTINGS}
+"""The table of flags describes these."""
+_TYPES = {bool: "boolean", int: "number", float: "number", str: "string", dict: "object", list: "array"}
+SAME_AS = {
+    "elections.csv": "election",
+    "returns.csv": "recovery",
+    "verification.csv": "verification",
+    "drill_rounds.csv": "round",
+}
+"""Files whose columns are fields of a JSON object."""
+
+
+@dataclass
+class Field:
+    """What the samples show of one field or column."""
+
+    types: set[str] = field(default_factory=set)
+    keys: set[str] = field(default_factory=set)
+    """Of a map: those that are names and not data."""
+
+
+Written = dict[str, dict[str, Field]]
+"""The fields by table and path."""
+
+
+def collect(samples: Iterable[tuple[str, Any]]) -> Written:
+    """All fields of these documents, each given with the name of its table. A CSV file is the list of its columns."""
+    written: Written = defaultdict(lambda: defaultdict(Field))
+    for name, document in samples:
+        if name.endswith(".csv"):
+            for column in document:
+                written[name][_generic(column)].types.add("column")
+        else:
+            _add_object(written, name, "", document)
+    return written
+
+
+def _generic(column: str) -> str:
+    """One name for the columns that exist for each node, cause of failure or percentile."""
+    column = re.sub(r"(http://)?127\.0\.0\.1:\d+", "NODE", column)
+    return re.sub(r"^[\d.]+%$", "N%", re.sub(rf"^failed_({'|'.join(Cause)})$", "failed_CAUSE", column))
+
+
+def _add_object(written: Written, name: str, path: str, document: dict[str, Any]) -> None:
+    is_map = path in _MAPS.get(name, ())
+    for key, value in document.items():
+        if is_map and key.isidentifier():
+            written[name][path.removesuffix(".*")].keys.add(key)
+        if name == "finding" and path == "metrics":
+            _add(written, "check metrics", re.sub("@.*", "@NODE", key), value)
+        elif path:
+            _add(written, name, f"{path}.{'*' if is_map else key}", value)
+        else:
+            shared = [one for one, (tables, keys) in _SHARED.items() if name in tables and key in keys]
+            _add(written, shared[0] if shared else name, key, value)
+
+
+def _add(written: Written, name: str, path: str, value: Any) -> None:
+    if path in _SETTINGS:
+        return
+    own = OBJECTS.get(name, {}).get(path) or (None if (name, path) in _OWN else _ANYWHERE.get(path))
+    many = isinstance(value, list)
+    # the values of a map have no row of their own
+    types = set() if path.endswith("*") else written[name][path].types
+    for item in value if many else [value]:
+        if isinstance(item, dict):
+            _add_object(written, own or name, "" if own else path + "[]" * many, item)
+        if item is not None:
+            kind = f"[{own}](#{own.replace(' ', '-')})" if own else _TYPES[type(item)]
+            types.add("array of " * many + kind)
+
+
+def documented() -> dict[str, dict[str, str]]:
+    """The descriptions in the pages, by table and path."""
+    blocks = blocks_of("\n".join(page.read_text(encoding="utf-8") for page in PAGES), "fields")
+    return {name: _descriptions(block) for name, block in blocks.items()}
+
+
+def _descriptions(block: str) -> dict[str, str]:
+    return {row[0].strip("`"): row[-1] for row in rows_of(block)}
+
+
+def undocumented(written: Written) -> list[str]:
+    """What is written but has no description."""
+    described, missing = documented(), []
+    for name, paths in written.items():
+        texts = described.get(SAME_AS.get(name, name), {})
+        for path, found in paths.items():
+            text = texts.get(path, "")
+            missing += [f"{name}: {path}"] * (not text)
+            missing += [f"{name}: {path}.{key}" for key in sorted(found.keys) if f"`{key}`" not in text]
+    return missing
+
+
+def updated(text: str, written: Written) -> str:
+    """A page with a row for each field that is written, and for no other. Rows keep their order and description."""
+
+    def rows(name: str, block: str) -> str:
+        texts, paths = _descriptions(block), written.get(name, {})
+        order = [path for path in {**texts, **paths} if path in paths]
+        if name.endswith(".csv"):
+            return table(("column", "meaning"), [(f"`{path}`", texts.get(path, "")) for path in order])
+        cells = [(f"`{path}`", " or ".join(sorted(paths[path].types)), texts.get(path, "")) for path in order]
+        return table(("field", "type", "meaning"), cells)
+
+    def columns(name: str, _: str) -> str:
+        return ", ".join(f"`{column}`" for column in written.get(name, ())) + "\n"
+
+    return replace_blocks(replace_blocks(text, "fields", rows), "columns", columns)

@@ -1,0 +1,213 @@
+"""Every kind of document and CSV file, written by the program's own code, with every optional part present.
+
+The values behind them are built from the model's type annotations, so a new field appears without a change here.
+"""
+
+import csv
+import dataclasses
+import json
+import typing
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from enum import Enum
+from pathlib import Path
+from types import NoneType, SimpleNamespace, UnionType
+from typing import Any
+
+import msgspec
+
+from confman_tui.checks.client_stall import ClientStall, stall_finding
+from confman_tui.checks.registry import CHECKS, run_checks
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
+from confman_tui.cluster.states import ClusterView, Fact
+from confman_tui.cluster.watched import Watched
+from confman_tui.core.errors import ExitReason
+from confman_tui.faults.report import faults_finding
+from confman_tui.history import jepsen
+from confman_tui.history.finding import Finding, Status
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.streams import announcement
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.load.generator_use import GAUGES, GeneratorUse, Used
+from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
+from confman_tui.results.comparison.document import comparisons_document
+from confman_tui.results.comparison.model import MetricComparison, RunComparison, Verdict
+from confman_tui.results.files.drill_files import save_drill
+from confman_tui.results.files.formats import to_json
+from confman_tui.results.files.health_json import health_document
+from confman_tui.results.files.history_file import truncation
+from confman_tui.results.files.series_files import save_series, series_document
+from confman_tui.results.files.summary import json_document, save_result
+from confman_tui.results.model import DrillEnded, ScenarioResult, SeriesKind
+from confman_tui.results.offline.commands import run_check
+from confman_tui.results.store.listing import list_runs, shown_as_json
+from confman_tui.results.store.manifest import Manifest
+from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.results.verdict import in_order
+from confman_tui.session import events
+from confman_tui.session.target.connection import Connection
+from confman_tui.session.watch.watch_lines import last_line, lines_of
+from tests.support import program
+from tests.support.operations import log_of
+from tests.support.result_samples import NODES, START, settings_for, sweep, user_series
+
+Samples = Iterator[tuple[str, Any]]
+"""Pairs of a table's name in the manual, and a document or a CSV file's columns."""
+
+_PLAIN = {bool: True, int: 3, float: START, str: NODES[0], Path: Path("a.csv")}
+
+
+def full(kind: Any, /, **changes: Any) -> Any:
+    """A value of this type with nothing left out: no None, no empty collection, and each enum member as a key."""
+    origin, args = typing.get_origin(kind), typing.get_args(kind)
+    if kind in _PLAIN:
+        return _PLAIN[kind]
+    if origin in (typing.Union, UnionType):
+        return full(next(arg for arg in args if arg is not NoneType))
+    if origin is typing.Literal:
+        return args[0]
+    if origin is tuple:
+        return tuple(full(arg) for arg in args if arg is not ...)
+    if isinstance(origin, type) and issubclass(origin, Mapping):
+        keys = list(args[0]) if issubclass(args[0], Enum) else [full(args[0])]
+        return {key: full(args[1]) for key in keys}
+    if issubclass(kind, Enum):
+        return next(iter(kind))
+    if kind is GeneratorUse:
+        changes = {"gauges": dict.fromkeys(GAUGES, full(Used))}
+    if kind is Finding:
+        changes = {"metrics": {}}  # they depend on the check: see `_findings`
+    hints = typing.get_type_hints(kind)
+    is_struct = issubclass(kind, msgspec.Struct)
+    names = kind.__struct_fields__ if is_struct else [one.name for one in dataclasses.fields(kind) if one.init]
+    return kind(**{name: changes[name] if name in changes else full(hints[name]) for name in names})
+
+
+def made(folder: Path) -> Samples:
+    """Those that need no cluster."""
+    folder.mkdir(parents=True)
+    for samples in (_results(folder), _saved_runs(folder), _findings(), _check(folder), _watch()):
+        for name, document in samples:
+            yield name, json.loads(json.dumps(document))
+
+
+def of_real_runs(home: Path) -> Samples:
+    """What the whole program prints and writes on the demo cluster."""
+    home.mkdir(parents=True)
+
+    def printed(*arguments: str) -> str:
+        done = program.run(arguments, home)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    demo = program.HEADLESS_DEMO[: program.HEADLESS_DEMO.index("--headless")]
+    status = json.loads(printed("status", *demo, "--json"))
+    yield "health", {key: status.pop(key) for key in health_document(full(ClusterHealth))}
+    yield "status", {**status, "cluster_id": ""}  # the demo cluster has none
+    run = ("--scenario", "mixed-10u", "--duration", "2", "--check-reads", "--json")
+    yield "result", json.loads(printed(*program.HEADLESS_DEMO, *run))
+    yield from _files(home / "results")
+    yield "runs show", json.loads(printed("runs", "show", "latest", "--json"))
+    yield "check", json.loads(printed("check", "latest", "--json"))
+    for line in printed("export", "latest", "--format", "history").splitlines():
+        yield "history line", json.loads(line)
+    for line in printed("watch", *demo, "--for", "1s", "--json").splitlines():
+        yield from _event(json.loads(line))
+
+
+def _files(folder: Path) -> Samples:
+    for path in sorted(folder.glob("*.csv")):
+        kind = path.name.partition("_")[2]
+        kind = {"rounds.csv": "drill_rounds.csv"}.get(kind, kind)
+        with path.open(encoding="utf-8") as file:
+            yield "series.csv" if kind in ("", "users.csv", "capacity.csv") else kind, next(csv.reader(file))
+    tables = {"summary": "scenario", "drill": "drill", "users": "series", "capacity": "series", "sweep": "series"}
+    for path in sorted(folder.glob("*.json")):
+        document, kind = json.loads(path.read_text(encoding="utf-8")), path.stem.replace("_", "-").split("-")[-1]
+        yield ("key registry", document[0]) if kind == "registry" else (tables[kind], document)
+
+
+def _results(folder: Path) -> Samples:
+    settings = replace(settings_for(folder), user_steps=(1,), rate_steps=(1,), payload_steps=(1,), words=("latest",))
+    settings = replace(settings, clean_tier="small")
+    monitor, found = SimpleNamespace(view=full(ClusterView)), SimpleNamespace(title="etcd")
+    cluster = Connection.summary(SimpleNamespace(nodes=NODES, monitor=monitor, found=found, insecure=True))
+    result = full(ScenarioResult, name="write-10u", tier="small")
+    result = replace(result, repeats=tuple(replace(result.repeats[0], stopped_early=False) for _ in range(2)))
+    save_result(result, settings, cluster)
+    save_drill(full(DrillEnded), folder, "small", cluster)
+    trials = (Trial(100, TrialOutcome.SUSTAINED), Trial(200, TrialOutcome.OVERLOADED))
+    search = user_series({100: 100, 200: 150}, kind=SeriesKind.CAPACITY, capacity=full(Capacity, trials=trials))
+    series = (user_series({1: 100, 10: 900, 50: 1000, 100: 1010}), sweep(), search)
+    for one in series:
+        save_series(one, settings, cluster)
+    yield from _files(folder)
+    yield "result", json_document(cluster, "small", [result], ["a problem"], [series_document(one) for one in series])
+    metrics = tuple(full(MetricComparison, verdict=verdict) for verdict in Verdict)
+    yield "compare", comparisons_document([full(RunComparison, metrics=metrics)], ["a problem"])
+
+
+def _saved_runs(folder: Path) -> Samples:
+    yield "manifest", to_json(full(Manifest))
+    damaged = folder / "runs" / "damaged"
+    damaged.mkdir(parents=True)
+    for name in ("run.json", "small-write-10u_summary.json"):
+        (damaged / name).write_text("{")
+    store = RunStore(folder)
+    listed = json.loads(list_runs(store, replace(settings_for(folder), json=True, scenario_names=())))
+    yield "runs", {**listed, "runs": [to_json(full(Manifest))]}
+    for kind, where in (("scenario", damaged), ("scenario", folder), ("drill", folder), ("sweep", folder)):
+        manifest = full(Manifest, kind=kind, tier="small", scenario="write-10u" if kind == "scenario" else kind)
+        yield "runs show", json.loads(shown_as_json(StoredRun(manifest, where)))
+
+
+def _operation(kind: Kind, at: float, revision: int = 2) -> Operation:
+    return Operation(kind, "ns", "key", 1, at, at + 0.1, NODES[0], WriteOutcome.ACKNOWLEDGED, None, 0, revision)
+
+
+def _findings() -> Samples:
+    watches = (_operation(Kind.WATCH_OPEN, 1, 1), _operation(Kind.WATCH_PUT, 2), _operation(Kind.WATCH_EVENT, 2))
+    leases = (_operation(Kind.LEASE_GRANT, 1), _operation(Kind.LEASE_RENEW, 2))
+    announced = (announcement(Kind.WATCH_OPEN, 1, 0, every_event=True), announcement(Kind.LEASE_GRANT, 1, 5))
+    found = run_checks(RunHistory(log_of(*announced, *watches, *leases, _operation(Kind.CAS, 1)), ended=9))
+    assert len(found) == len(CHECKS), "a check has no operations in this history"
+    others = (faults_finding([], ["skipped"], [], str), stall_finding(ClientStall(1.0, 1)), truncation(Status.WARNING))
+    for finding in (*found, *others):
+        yield "finding", to_json(finding)
+
+
+def _check(folder: Path) -> Samples:
+    path = folder / "history.jsonl"
+    lines = ({"process": 1, "type": kind, "f": "write", "value": 1} for kind in ("invoke", "ok"))
+    path.write_text("\n".join(map(json.dumps, lines)))
+    text, _ = run_check(replace(settings_for(folder), json=True, words=(str(path),)))
+    yield "check", json.loads(text)
+    for line in jepsen.lines_of([_operation(Kind.CAS, 1)]):
+        yield "history line", json.loads(line)
+
+
+def _watch() -> Samples:
+    health, alarm = full(ClusterHealth), full(HealthFinding, kind=Problem.ALARM)
+    watched = Watched()
+    watched.health.take(health)
+    session = SimpleNamespace(watched=watched, clock=lambda: START, asked=int, verdict=in_order([full(ExitReason)]))
+    news = (
+        events.PhaseChanged(events.Phase.FINDING, START, NODES[0]),
+        events.FactObserved(full(Fact)),
+        full(events.ElectionMeasured),
+        full(events.NoticeGiven),
+        events.HealthChanged(health, raised=(alarm,), cleared=(alarm,)),
+    )
+    for line in (*(line for event in news for line in lines_of(event, START)), last_line(session)):
+        yield from _event(line)
+
+
+def _event(line: dict[str, Any]) -> Samples:
+    """An event that carries a whole object has that object's table."""
+    common = {"at": line["at"], "event": line["event"]}
+    rest = {key: value for key, value in line.items() if key not in common}
+    table = {"election": "election", "health": "health"}.get(line["event"])
+    if line["event"].startswith("alarm"):
+        table, common["alarm"] = "health finding", rest.pop("alarm")
+    yield from (("watch", common), (table or "watch", rest))

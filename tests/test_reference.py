@@ -1,0 +1,67 @@
+"""The manual describes every flag, JSON field and CSV column, and none that is gone.
+
+``python -m tests.reference`` updates the tables; a new field then needs its description in the page.
+"""
+
+import pytest
+
+from confman_tui.cluster.states import FactKind, NodeState
+from confman_tui.load.run_model import Cause
+from tests.reference import fields, flags, samples
+from tests.reference.blocks import MANUAL, blocks_of
+
+
+@pytest.fixture(scope="module")
+def made(tmp_path_factory):
+    return list(samples.made(tmp_path_factory.mktemp("reference") / "made"))
+
+
+@pytest.mark.parametrize("page", flags.PAGES, ids=lambda page: page.name)
+def test_flags_and_threshold_metrics_are_current(page):
+    text = page.read_text(encoding="utf-8")
+    assert text == flags.updated(text)
+
+
+def test_every_group_of_flags_has_its_table():
+    assert list(blocks_of((MANUAL / "FLAGS.md").read_text(encoding="utf-8"), "flags")) == list(flags.GROUPS)
+
+
+@pytest.mark.parametrize(("page", "values"), [("JSON", FactKind), ("FILES", NodeState), ("METRICS", Cause)])
+def test_every_event_state_and_cause_is_named(page, values):
+    text = (MANUAL / f"{page}.md").read_text(encoding="utf-8")
+    assert [value for value in values if f"`{value}`" not in text] == []
+
+
+def test_every_field_of_the_model_is_described(made):
+    assert fields.undocumented(fields.collect(made)) == []
+
+
+@pytest.mark.parametrize(
+    ("name", "document", "missing"),
+    [
+        ("result", {"scenarios": [{"elections": [{"new": None}]}]}, "election: new"),
+        ("scenario", {"operations": {"txn": {"rps": 1}}}, "scenario: operations.txn"),
+        ("finding", {"metrics": {"new": 1}}, "check metrics: new"),
+        ("elections.csv", ["origin", "new"], "elections.csv: new"),
+        ("new.csv", ["at"], "new.csv: at"),
+    ],
+)
+def test_an_undocumented_field_is_noticed(name, document, missing):
+    assert fields.undocumented(fields.collect([(name, document)])) == [missing]
+
+
+def test_an_update_drops_what_is_gone_and_keeps_descriptions():
+    head = "<!-- fields: a.csv -->\n| column | meaning |\n|---|---|\n"
+    written = fields.collect([("a.csv", ["new", "kept"])])
+    page = fields.updated(f"{head}| `gone` | Old. |\n| `kept` | Text. |\n", written)
+    assert page == f"{head}| `kept` | Text. |\n| `new` |  |\n"
+
+
+@pytest.mark.heavy
+def test_the_pages_list_exactly_what_the_program_writes(made, tmp_path):
+    written = fields.collect([*made, *samples.of_real_runs(tmp_path / "real")])
+    assert fields.undocumented(written) == []
+    assert fields.documented().keys() == written.keys() - fields.SAME_AS.keys()
+    for page in fields.PAGES:
+        text = page.read_text(encoding="utf-8")
+        assert text == fields.updated(text, written)
