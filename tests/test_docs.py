@@ -2,11 +2,13 @@
 
 import re
 import shlex
+import tomllib
 from pathlib import Path
 
 import pytest
 
-from confman_tui.core.errors import EXIT_CODES
+from confman_tui import __version__
+from confman_tui.core.errors import EXIT_CODES, EXIT_ORDER
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.settings.options import SETTINGS
@@ -18,12 +20,13 @@ PAGES = {
     for path in (TOP / "README.md", *sorted((TOP / ".github").glob("*.md")), TOP / "tests/benchmarks/README.md")
 }
 README = PAGES["README.md"]
-FENCED = re.compile(r"^```\w*\n(.*?)^```$", flags=re.DOTALL | re.MULTILINE)
+FENCED = re.compile(r"^ *```\w*\n(.*?)^ *```$", flags=re.DOTALL | re.MULTILINE)
 
 
 def shell_lines():
     """The command lines of this program in the blocks that may be copied."""
-    lines = {line for text in PAGES.values() for block in FENCED.findall(text) for line in block.splitlines()}
+    blocks = (block.replace("\\\n", "") for text in PAGES.values() for block in FENCED.findall(text))
+    lines = {line.strip() for block in blocks for line in block.splitlines()}
     return sorted(line for line in lines if line.startswith("confman-tui"))
 
 
@@ -36,6 +39,19 @@ def test_every_key_is_named():
 def test_every_exit_code_has_its_row():
     rows = re.findall(r"^\| (\d+) \|", PAGES[".github/EXIT-CODES.md"], flags=re.MULTILINE)
     assert set(EXIT_CODES) == {int(code) for code in rows}
+    assert ", ".join(map(str, EXIT_ORDER)) in PAGES[".github/EXIT-CODES.md"]
+
+
+def test_every_page_is_in_the_readme_and_in_the_package_description():
+    listed = re.findall(r"^\| \[[^]]+\]\(([^)]+)\)", README, flags=re.MULTILINE)
+    assert sorted(["README.md", *listed]) == sorted(PAGES)
+    project = tomllib.loads((TOP / "pyproject.toml").read_text(encoding="utf-8"))
+    fragments = project["tool"]["hatch"]["metadata"]["hooks"]["fancy-pypi-readme"]["fragments"]
+    assert [one["path"] for one in fragments if "path" in one] == ["README.md", *listed]
+
+
+def test_the_changelog_begins_with_this_version():
+    assert re.findall(r"^## \[(\d.+?)\]", PAGES[".github/CHANGELOG.md"], flags=re.MULTILINE)[0] == __version__
 
 
 @pytest.mark.parametrize("page", [page for page in PAGES if "CHANGELOG" not in page])
@@ -46,11 +62,16 @@ def test_every_flag_named_exists(page):
     others = {"--help", "--help-keys", "--help-thresholds", "--help-all", "--version"}
     # of pytest, of Locust and of the benchmarks
     foreign = {"--linters", "--hypothesis-profile", "--snapshot-update", "--host", "--quick", "--warm", "--rounds"}
+    foreign |= {"--name", "--grace-period", "--enable-grpc-gateway", "--listen-client-http-urls"}  # etcd, kubectl
     assert named <= {flag for setting in SETTINGS for flag in (setting.flag, setting.alias)} | others | foreign
 
 
 @pytest.mark.parametrize("line", shell_lines())
-def test_a_line_that_may_be_copied_is_one(line, tmp_path):
+def test_a_line_that_may_be_copied_is_one(line, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    for name, text in re.findall(r"as `(\w+\.toml)`.*?```toml\n(.*?)```", PAGES[".github/HOWTO.md"], flags=re.DOTALL):
+        Path(name).write_text(text, encoding="utf-8")
+    line = line.replace("$NODES", "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3")
     words = shlex.split(line.partition(" > ")[0].removesuffix("&"), comments=True)
     parsed = parse(words[1:])
     resolve(parsed.command, parsed.flags, {}, tmp_path / "config.toml", None)
