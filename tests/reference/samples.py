@@ -27,7 +27,7 @@ from confman_tui.faults.report import faults_finding
 from confman_tui.history import jepsen
 from confman_tui.history.finding import Finding, Status
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.streams import announcement
+from confman_tui.history.stream_records import announcement
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.generator_use import GAUGES, GeneratorUse, Used
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome

@@ -110,7 +110,7 @@ class ResultOptions:
         "print the latest results in --output-dir and exit; needs no cluster",
         flag_only=True,
     )
-    verbose: bool = _option("--verbose", MAKES_LOAD, "add notes on how it was measured to the headless summary")
+    verbose: bool = _option("--verbose", MAKES_LOAD, "add method notes and details to the headless summary")
     json: bool = _option(
         "--json",
         POLLS | {RUNS, COMPARE, CHECK},
