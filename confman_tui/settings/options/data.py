@@ -20,7 +20,7 @@ class DataOptions:
     tier: str = _option(
         "--tier TIER",
         MAKES_LOAD | {CLEAN},
-        "size of the seeded data: small (100 keys), large (1,000), xlarge (10,000) or large-1mb (500 of 1 MB)",
+        "data to seed: small has 100 keys, large 1,000, xlarge 10,000, and large-1mb 500 of 1 MB",
         values.choice(tuple(TIERS)),
         "small",
     )

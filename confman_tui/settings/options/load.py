@@ -74,7 +74,7 @@ class RunOptions:
         "--reads WHERE",
         BENCH_OR_SWEEP | {CAPACITY},
         "nodes that receive reads and the writes of mixed runs: all, entry (the --host endpoint), leader, or "
-        "followers (writes then go to the leader)",
+        "followers, with writes to the leader",
         values.choice(tuple(Reads)),
         "all",
     )
