@@ -46,6 +46,8 @@ class LogLine(EventLine):
     step_of: str | None = None
     """Set if an election's card shows the same fact: the lost node's base URL, or empty if the node does not matter.
     None: any other line."""
+    fact: FactObserved | None = None
+    """Its source, if it is a fact about a node, whose member name may become known later."""
 
     @property
     def shown_at(self) -> int:
@@ -68,7 +70,7 @@ class EventLog:
     def __init__(self) -> None:
         self.lines: deque[LogLine] = deque(maxlen=MOST_LINES)
         self.total = 0
-        """Number of lines that ever came."""
+        """Number of changes so far."""
 
     def add(self, line: LogLine) -> None:
         """Insert a new line."""
@@ -94,6 +96,13 @@ class EventLog:
             held = self.lines[place].election
             if held is not None and (held.origin == origin or self.lines[place].ongoing):
                 del self.lines[place]
+
+    def rename(self, names: Mapping[str, str]) -> None:
+        """Reword the facts about nodes with these names."""
+        for place, line in enumerate(list(self.lines)):
+            if line.fact is not None:
+                self.lines[place] = describe(line.fact, names, (), line.at) or line
+        self.total += 1
 
     def copy(self) -> EventLog:
         """An independent copy, for a held view."""
@@ -181,7 +190,9 @@ def describe(event: Event, names: Mapping[str, str], known: Collection[float], n
     if line is None:
         return None
     way_out = "; 'remove leftovers' deletes them" if isinstance(event, LeftoversFound) else ""
-    return LogLine(line.at, line.glyph, clean(line.text) + way_out, line.topic, line.level, step_of=_step_of(event))
+    fact = event if isinstance(event, FactObserved) else None
+    text = clean(line.text) + way_out
+    return LogLine(line.at, line.glyph, text, line.topic, line.level, step_of=_step_of(event), fact=fact)
 
 
 def deferred_words(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:

@@ -10,16 +10,15 @@ _NAME_WIDTH, _COLUMNS = 16, 3
 
 
 def long_menu(state: UiState) -> str:
-    """A line for each scenario, and two for the other kinds of runs."""
+    """A line for each scenario, and one for the other kinds of runs."""
     entries = [(row.scenario.key, row.scenario.name, describe_load(row.scenario)) for row in state.rows.values()]
-    others = other_runs(state)
-    entries += [(*left, "  ".join(right)) for left, right in zip(others[::2], others[1::2], strict=True)]
-    return _block([f"{key}  {fit(name, _NAME_WIDTH):<{_NAME_WIDTH}}  {about}" for key, name, about in entries])
+    lines = [f"{key}  {fit(name, _NAME_WIDTH):<{_NAME_WIDTH}}  {about}" for key, name, about in entries]
+    return _block([*lines, "   ".join(f"{key}  {name}" for key, name in other_runs(state))])
 
 
 def other_runs(state: UiState) -> list[tuple[str, str]]:
     """(key, name) of what can be run besides a single scenario."""
-    names = {"suite": "all defaults", "drill": "election drill", "capacity": "find capacity", "workload": "workload"}
+    names = {"suite": "all defaults", "drill": "drill", "capacity": "capacity", "workload": "workload"}
     return [(shown_key(action, state.keys), name) for action, name in names.items()]
 
 

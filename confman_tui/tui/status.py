@@ -35,7 +35,7 @@ _PHASE_WORDS = {
     Phase.WAITING: "waiting for a leader",
     Phase.RUNNING: "running",
     Phase.STOPPING: "stopping",
-    Phase.DRILL: "election drill",
+    Phase.DRILL: "drill",
     Phase.VERIFYING: "checking acknowledged writes",
     Phase.CLEANING: "cleaning up",
     Phase.CLOSED: "closed",
@@ -167,7 +167,7 @@ def activity(frame: Frame, look: Look, width: int) -> list[Part]:
     word = _PHASE_WORDS[state.phase]
     if state.phase is Phase.DRILL and state.drill_rounds:
         last = state.drill_rounds[-1]
-        word = f"election drill, round {min(last.number + 1, last.total)} of {last.total}"
+        word = f"{word}, round {min(last.number + 1, last.total)} of {last.total}"
     if state.phase is Phase.DRILL and state.rate is not None:
         word += f" at {numbers.asked(state.rate)}"
     if state.phase in (Phase.IDLE, Phase.CLOSED):
@@ -322,7 +322,9 @@ def cluster(state: UiState, look: Look) -> list[Part]:
     if state.watched is not None:
         return parts
     keys = f"{numbers.count(config.namespaces * config.keys_per_namespace)} keys"
-    parts.append(Part(f"tier {config.tier}: {keys} × {numbers.size(config.payload_bytes)}", look.text, 6, keys))
+    parts.append(
+        Part(f"tier {config.tier}: {keys} × {numbers.size(config.payload_bytes)}", look.text, 6, f"tier: {keys}")
+    )
     changed = []
     if config.users is not None:
         changed.append("1 user" if config.users == 1 else f"{config.users} users")

@@ -100,6 +100,8 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         if known is not None and not event.news:
             return False
         state.names = display_names([one.endpoint for one in event.health.members if one.endpoint], event.health)
+        if known is None:
+            state.log.rename(state.names)
     if isinstance(event, WritesAcknowledged):
         _acknowledged(state, event)
         return False

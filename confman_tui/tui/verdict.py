@@ -13,7 +13,7 @@ from confman_tui.tui.text import Part, clean
 
 STOPPED = "■"
 _MARKS = {State.PASSED: "✓", State.FAILED: "✗", State.MARKED: "▲", State.NOT_JUDGED: "▲"}
-_MORE = re.compile(r" \(.*\)| of [\d,]+ (acknowledged writes|requests)")
+_MORE = re.compile(r" \(.*\)| of [\d,]+ (acknowledged writes|requests)|; .*")
 """What a narrow line leaves out of a figure."""
 _LAST_TO_GO = (
     "linearizable",

@@ -10,6 +10,9 @@ from confman_tui.results.model import Series, SeriesKind, SeriesPoint
 from confman_tui.results.thresholds.evaluation import judged
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, SeriesEnded, SeriesStepEnded
+from confman_tui.tui import verdict
+from confman_tui.tui.colours import Look
+from confman_tui.tui.text import line
 from tests.support import result_samples
 from tests.support.screen import open_screen
 from tests.support.waiting import until
@@ -43,7 +46,7 @@ async def test_z_starts_a_search_whose_curve_grows(tmp_path):
         await board.emit(SeriesStepEnded(search([], 100)), running)
         await until(lambda: "trial 1: 100 writes/s" in board.text())
         await board.emit(SeriesStepEnded(search([100], 200)))
-        await until(lambda: "latency against writes/s" in board.text() and "trial 2: 200" in board.text())
+        await until(lambda: "latency by offered writes/s" in board.text() and "trial 2: 200" in board.text())
         await board.press("s")
         assert board.asked("stop")
 
@@ -53,3 +56,9 @@ async def test_z_starts_a_search_whose_curve_grows(tmp_path):
         await board.press("escape")
         assert "capacity passed · sustains 100 writes/s at p99 < 50 ms; 200 does not" in board.text()
         assert board.app.state.exit_reasons.code == 0
+
+
+def test_a_narrow_line_keeps_the_rate_and_drops_what_follows_it():
+    ended = search([100, 100, 200], None)
+    said = line(58, verdict.parts(ended, "capacity", Look(True)), gap=" · ").plain
+    assert said.strip() == "✓ capacity passed · sustains 100 writes/s at p99 < 50 ms"

@@ -3,11 +3,14 @@
 import pytest
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
-from confman_tui.session.events import Event
+from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.session.events import Event, FactObserved
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems.etcd_health import LIMITS
 from confman_tui.systems.vitals import Alarm, Vitals
 from confman_tui.tui.layout import watch_plan
+from confman_tui.tui.state import initial
+from confman_tui.tui.updates import apply
 from tests.support.health import URLS, poll_of, view_of
 from tests.support.screen import open_screen
 
@@ -65,3 +68,12 @@ def test_a_watch_fits_every_screen():
         for height in range(8, 70):
             for nodes, members in ((1, 0), (1, 5), (3, 3), (5, 5), (9, 0), (9, 9), (3, 64)):
                 assert watch_plan(width, height, nodes, members).total <= height, (width, height, nodes, members)
+
+
+def test_events_from_before_the_member_list_was_read_get_member_names():
+    state = initial([])
+    apply(state, FactObserved(Fact(FactKind.LEADER_SERVING, 90.0, URLS[0], 2)), 90.0)
+    assert state.log.lines[0].text == ":6100 leads, term 2"
+    for event in assessed(100.0):
+        apply(state, event, 100.0)
+    assert state.log.lines[0].text == "n1 leads, term 2"

@@ -29,8 +29,8 @@ def capacity_graphs(series: Series, found: Capacity) -> list[Graph]:
     x = Axis.up_to(max(by_rate), unit=Unit.PER_SECOND)
     limit_ms = next(filter(None, by_rate.values()))[0].thresholds[0].limit / 1000
     latencies = (
-        Line("asked", "limit", [(0.0, limit_ms), (x.high, limit_ms)]),
-        line("p50", "median", lambda result: result.outcome.p50_us, Unit.MILLISECONDS),
+        Line("asked", "threshold", [(0.0, limit_ms), (x.high, limit_ms)]),
+        line("p50", "p50", lambda result: result.outcome.p50_us, Unit.MILLISECONDS),
         line("p99", found.objective.partition(" <")[0], lambda result: result.thresholds[0].value, Unit.MILLISECONDS),
     )
     rates = (
@@ -40,6 +40,6 @@ def capacity_graphs(series: Series, found: Capacity) -> list[Graph]:
     marks = () if found.rps is None else (Mark(found.rps, f"{found.rps:,}", "knee"),)
     y = Axis.around([point[1] for one in latencies for point in one.points if point])
     return [
-        Graph(f"Latency against {found.unit}", "Milliseconds (logarithmic).", x, y, latencies, marks),
-        Graph(f"Throughput against {found.unit}", "Successful requests per second.", x, x, rates, marks),
+        Graph(f"Latency by offered {found.unit}", "Milliseconds (logarithmic).", x, y, latencies, marks),
+        Graph(f"Throughput by offered {found.unit}", "Successful requests per second.", x, x, rates, marks),
     ]

@@ -43,15 +43,22 @@ class Action:
 
 def describe_load(scenario: Scenario) -> str:
     """``10 users, 20 % writes, 30 s``."""
+    return f"{scenario.users} user{'s' * (scenario.users != 1)}, {describe_mix(scenario)}, {scenario.duration_s:g} s"
+
+
+def describe_mix(scenario: Scenario) -> str:
+    """``20 % writes``."""
     workload, share = scenario.workload, scenario.write_share
     what = {0.0: "reads", 1.0: "writes"}.get(share, f"{share * 100:.0f} % writes")
+    if scenario.name == workload.name:
+        return what
     if workload.watchers or workload.leases:
         what = "watches" if workload.watchers else "leases"
     elif OperationKind.CAS in workload.mix:
         what = "compare-and-swap"
     elif share == 1 and not any(workload.think_s):
         what = "non-stop writes"
-    return f"{scenario.users} user{'s' * (scenario.users != 1)}, {what}, {scenario.duration_s:g} s"
+    return what
 
 
 def _scenario(scenario: Scenario) -> Action:
@@ -76,7 +83,9 @@ ACTIONS: tuple[Action, ...] = (
     Action("put_back", "b", "reset data", "Remove what runs have written: only the seeded keys stay", "Load", 17),
     Action("series", "g", "series graph", "Graphs and table of the last series, sweep or capacity search", "Load", 10),
     Action("leftovers", "x", "remove leftovers", "Remove the data of an earlier run that did not clean up", "Load", 3),
-    Action("drill", "e", "election drill", "Kill the leader under load, several rounds, and measure", "Elections", 5),
+    Action(
+        "drill", "e", "election drill", "Measure failover or a rolling restart under load, in rounds", "Elections", 5
+    ),
     Action("rounds", "v", "drill results", "Rounds, small graphs and verdict of the drill", "Elections", 10),
     Action("kill", "k", "kill leader", "Kill the leader's process (SIGKILL)", "Elections", 4),
     Action("pause", "p", "pause leader", "Pause the leader's process (SIGSTOP); again: resume it", "Elections", 6),

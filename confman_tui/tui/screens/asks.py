@@ -74,7 +74,7 @@ class DrillDialog(AskDialog[tuple[str, int]]):
         self._rounds = rounds
 
     def compose(self) -> ComposeResult:
-        with Box("election drill", "↑ ↓ fault · tab rounds · enter · esc"):
+        with Box("drill", "↑ ↓ fault · tab rounds · enter · esc"):
             yield Static(id="about", markup=False)
             width = max(map(len, self._kinds), default=0)
             yield OptionList(*(Option(Content(f"{kind:<{width}}  {FAULT_WORDS[kind]}")) for kind in self._kinds))

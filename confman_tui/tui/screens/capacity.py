@@ -14,6 +14,7 @@ from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.objective import DEFAULT_LATENCY, applies
 from confman_tui.settings import from_fields
 from confman_tui.settings.scenarios import Scenario
+from confman_tui.tui.keys.table import describe_mix
 from confman_tui.tui.screens.asks import AskDialog
 from confman_tui.tui.screens.dialog import Box
 
@@ -40,7 +41,8 @@ class CapacityDialog(AskDialog[CapacityChoice]):
     def compose(self) -> ComposeResult:
         with Box("find capacity", "↑ ↓ scenario · tab · enter · esc"):
             yield Static("Raises the rate until the threshold fails. This slows other clients.", markup=False)
-            yield OptionList(*(Option(Content(scenario.name)) for scenario in self._scenarios))
+            width = max(len(scenario.name) for scenario in self._scenarios)
+            yield OptionList(*(Option(Content(f"{one.name:<{width}}  {describe_mix(one)}")) for one in self._scenarios))
             yield from self.field("threshold", ", ".join(self._last.thresholds) or DEFAULT_LATENCY, "")
             yield from self.field("step", f"{self._last.step_s:g}s", "length of a trial")
             yield from self.buttons()

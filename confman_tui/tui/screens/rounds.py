@@ -48,6 +48,8 @@ class RoundsDialog(Sheet):
 
     def show(self) -> None:
         done, ended, name = self._state.drill_rounds, self._state.drill_ended, partial(name_of, names=self._state.names)
+        if any(one.rolling for one in done):
+            self.query_one(Box).border_title = "rolling restart"
         if ended is None:
             self.write("verdict", said((f"{len(done)} of {done[-1].total if done else 0} rounds done", "plain")))
         else:

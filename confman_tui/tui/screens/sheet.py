@@ -89,9 +89,10 @@ def lines_of(table: Table, width: int, look: Look) -> Iterator[Content]:
     if table.heading:
         yield from map(Content.assemble, zip(table.lines(width), chain([look.dim], styles), strict=False))
     else:
-        left = max((len(row[0]) + 2 for row in table.rows if 0 < len(row[0]) < 0.6 * width), default=0)
+        longest = max(0.6 * width, width - 1 - max((len(row[1]) for row in table.rows), default=0))
+        left = max((len(row[0]) + 2 for row in table.rows if 0 < len(row[0]) < longest), default=0)
         for (name, value), style in zip(table.rows, styles, strict=False):
-            name, value, at = (name, value, left) if len(name) < 0.6 * width else ("", f"{name}: {value}", 0)
+            name, value, at = (name, value, left) if len(name) < longest else ("", f"{name}: {value}", 0)
             for number, part in enumerate(wrap(clean(value), width - at, _MOST_LINES)):
                 yield Content.assemble((("" if number else name).ljust(at), look.dim), (part, style))
     for note in table.notes:

@@ -7,12 +7,13 @@ from typing import ClassVar
 from confman_tui.results.graphs.of_streams import LEASES, WATCHES, StreamView
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.graphs import TimePlot
+from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.widgets.graph import TimeGraph
 
-_ROLES = ("after", "warn", "good", "p99.9", "bar")
+_ROLES = tuple(map(member_role, range(5)))
 
 
 class _WatchPlot(TimePlot):

@@ -198,7 +198,8 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         self.paint(rows)
         room = self.outer_size.width - 6
         if cursor is None:
-            subtitle = _fitting([*self._summary(axis, history), *_legend(axis, history)], room)
+            # blanks, since a dot is one of the glyphs
+            subtitle = _fitting([*self._summary(axis, history), *_legend(axis, history)], room, "  ")
         else:
             subtitle = _fitting(self._moment(history.moment(grid.middle(cursor), axis.now)), room)
         self.set_borders([(f"cluster · {self._window.title}", "")], subtitle)
@@ -243,7 +244,8 @@ def _legend(axis: TimeAxis, history: History) -> list[TitlePart]:
     periods = [period for node in history.nodes for period in account.roles.states(node, axis.start, axis.end)]
     seen = {state for start, end, (state, _) in periods if end - start >= axis.span * _VISIBLE}
     usual = (NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED)
-    states = [state for state in dict.fromkeys((*usual, *NodeState)) if state in seen - {NodeState.UNKNOWN}]
+    ranked = dict.fromkeys((*usual, NodeState.SILENT, *NodeState))
+    states = [state for state in ranked if state in seen - {NodeState.UNKNOWN}]
     words = [f"{LANE_GLYPHS[state]} {STATE_WORDS[state]}" for state in states]
     words += dict.fromkeys(
         f"{FAULT_GLYPH} fault" if fault.kind in HURTING else f"{MENDED_GLYPH} fault undone"
@@ -254,13 +256,13 @@ def _legend(axis: TimeAxis, history: History) -> list[TitlePart]:
     return [(word, "dim") for word in words]
 
 
-def _fitting(parts: list[TitlePart], room: int) -> list[TitlePart]:
-    """The parts that fit whole, with dots between them."""
+def _fitting(parts: list[TitlePart], room: int, gap: str = " · ") -> list[TitlePart]:
+    """The parts that fit whole, with ``gap`` between them."""
     shown: list[TitlePart] = []
     for text, role in parts:
-        joined = text if not shown else f" · {text}"
+        joined = text if not shown else gap + text
         if len(joined) > room:
             break
         room -= len(joined)
-        shown += [(joined, role)] if not shown else [(" · ", ""), (text, role)]
+        shown += [(joined, role)] if not shown else [(gap, ""), (text, role)]
     return shown
