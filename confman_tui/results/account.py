@@ -30,7 +30,7 @@ from confman_tui.results.cluster_events import (
     WindowClosed,
     WritesAcknowledged,
 )
-from confman_tui.results.formatting import short_node
+from confman_tui.results.formatting import one_line, short_node
 from confman_tui.results.model import Outage, ScenarioResult
 from confman_tui.results.roles import MOST_KEPT, Roles
 from confman_tui.settings.fault_kinds import HURTING, done_words
@@ -102,6 +102,20 @@ class Account:
             case ClusterChanged(view):
                 self.watched.take(view)
                 self.roles.take(view)
+
+    def extend_to(self, end: float) -> None:
+        """Let the last states and findings last until ``end``: a watch records changes only."""
+        if (view := self.watched.view) is not None and view.at < end:
+            self.roles.take(replace(view, at=end))
+        if (health := self.watched.health.latest) is not None and health.at < end:
+            self.watched.health.take(replace(health, at=end))
+
+    def member_name(self, node: str | None) -> str:
+        """The node's member name or, if it has none of its own, its address."""
+        members = health.members if (health := self.watched.health.latest) is not None else ()
+        name = next((member.name for member in members if node and member.endpoint == node), "")
+        is_its_own = name and ":" not in name and sum(member.name == name for member in members) == 1
+        return one_line(name, 60) if is_its_own else short_node(node)
 
     def _acknowledged(self, event: WritesAcknowledged) -> None:
         before, self._open = self._open, event.open_window

@@ -299,7 +299,7 @@ def replay(mark: ReplayMark, look: Look) -> Part:
     """The mark of a replay, with its position and speed."""
     place = f"{numbers.minutes(mark.position_s)} of {numbers.minutes(mark.length_s)}"
     speed = f"{mark.speed:g} ×"
-    glyph, word = ("■", "at its end") if mark.ended else ("‖", f"paused, {speed}") if mark.paused else ("▶", speed)
+    glyph, word = ("■", "ended") if mark.ended else ("‖", f"paused, {speed}") if mark.paused else ("▶", speed)
     return Part(f" {glyph} REPLAY {place} · {word} ", look.pill(look.accent), 0, f" {glyph} REPLAY {place} ", 4)
 
 

@@ -20,8 +20,11 @@ from confman_tui.results.store.manifest import Cluster, Figures, Machine, Manife
 from confman_tui.results.store.measured import figures_of
 from confman_tui.results.store.run_folder import RunFolder, id_for
 from confman_tui.session.event_log.event_file import EventsWriter
-from confman_tui.session.events import Event
+from confman_tui.session.events import ClusterChanged, Event
+from confman_tui.session.monitors.health_monitor import HealthMonitor
+from confman_tui.systems.etcd_health import LIMITS
 from tests.support import result_samples, screen_story
+from tests.support.health import view_of
 
 START = screen_story.START
 
@@ -114,6 +117,16 @@ def keep_series(output_dir: Path, series: Series, started: float = START) -> Man
     folder = RunFolder(output_dir, manifest("read-10u_users", started, kind=kind, users=None))
     save_series(series, result_samples.settings_for(folder.path), result_samples.CLUSTER)
     return folder.manifest
+
+
+def keep_watch(output_dir: Path) -> Manifest:
+    """Keep a watch of 30 s in which the member n3 goes down after 10 s. Like the program, it records only changes."""
+    events: list[tuple[float, Event]] = []
+    for at, states in ((START, "Lff"), (START + 10, "Lfx")):
+        found: list[Event] = [ClusterChanged(view_of(states, at), 0.0)]
+        HealthMonitor(LIMITS, found.append).refresh(view_of(states, at))
+        events += [(at, event) for event in found]
+    return keep(output_dir, None, events, name="watch", kind="watch", ended=START + 30, figures=Figures(state="passed"))
 
 
 def keep_many(output_dir: Path, count: int) -> None:

@@ -9,6 +9,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.results.account import (
     Happening,
     Kind,
+    Name,
     account_of,
     fault_words,
     happenings,
@@ -18,7 +19,7 @@ from confman_tui.results.account import (
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import clock_time, milliseconds, one_line, per_cent, rate, seconds, sensible
 from confman_tui.results.headline import TONES, headline, opening
-from confman_tui.results.model import Outage, ScenarioResult, ThresholdResult
+from confman_tui.results.model import Outage, ScenarioResult, Series, ThresholdResult
 from confman_tui.results.reports.circumstances import (
     cluster_words,
     how_measured,
@@ -39,7 +40,7 @@ from confman_tui.results.tables.series_table import noise_lines, steps_table, va
 
 def report_of(data: RunData) -> RunReport:
     """Build the report of a run."""
-    result = data.result
+    result, name = data.result, data.account.member_name
     elections = _elections(data)
     story = story_of(data.timeline, data.account, _outages(data), _happened(data))
     verification = added_verdicts(one.verification for one in data.results) or getattr(data.drill, "verification", None)
@@ -70,8 +71,8 @@ def report_of(data: RunData) -> RunReport:
         story=story,
         result=result,
         measured=elections,
-        wide_tables=[*filter(None, (*_steps_and_rounds(data), elections_table(elections), *_health(data)))],
-        tables=[*filter(None, (happened, tables.verification_table(verification), *_figures(result)))],
+        wide_tables=[*filter(None, (*_steps_and_rounds(data), elections_table(elections, name), *_health(data)))],
+        tables=[*filter(None, (happened, tables.verification_table(verification, name), *_figures(result, name)))],
         small_tables=[*filter(None, how_measured(data))],
         limits=tuple(limits_of(data)),
     )
@@ -88,17 +89,17 @@ def _health(data: RunData) -> list[Table]:
 
 def _steps_and_rounds(data: RunData) -> list[Table]:
     if (series := data.series) is not None:
-        shape = Table("What the steps show", (), (), (*verdict_of(series), *noise_lines(series)))
-        return [*(steps_table(series, name) for name in series.scenarios), shape]
-    return [rounds_table(data.drill.rounds), returns_table(data.drill.rounds)] if data.drill is not None else []
+        shape = Table("Analysis", (), (), (*verdict_of(series), *noise_lines(series)))
+        return [*(steps_table(series, name) for name in series.scenarios), *[shape] * (series.capacity is None)]
+    return [table(data.drill.rounds, data.account.member_name) for table in (rounds_table, returns_table) if data.drill]
 
 
-def _figures(result: ScenarioResult | None) -> list[Table]:
+def _figures(result: ScenarioResult | None, name: Name) -> list[Table]:
     if result is None:
         return []
     outcome = result.outcome
     failed = tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests)
-    others = (tables.nodes_table(result), tables.repeats_table(result), tables.spread_table(result))
+    others = (tables.nodes_table(result, name), tables.repeats_table(result), tables.spread_table(result))
     return [operations_table(result), tables.latency_table(result), failed, *others]
 
 
@@ -146,22 +147,24 @@ def _outages(data: RunData) -> tuple[Outage, ...]:
 
 def _happened(data: RunData) -> Sequence[Happening]:
     if data.result is not None:
-        return account_of(data.result)
-    account = data.account
-    found = [Happening(fault.at, Kind.FAULT, fault_words(fault)) for fault in account.faults]
+        return account_of(data.result, data.account.member_name)
+    account, name = data.account, data.account.member_name
+    found = [Happening(fault.at, Kind.FAULT, fault_words(fault, name)) for fault in account.faults]
     found += member_happenings(account.watched.member_changes)
-    return sorted([*found, *happenings(account.elections, _outages(data), account.returns)], key=lambda one: one.at)
+    found += happenings(account.elections, _outages(data), account.returns, name)
+    return sorted(found, key=lambda one: one.at)
 
 
 def _facts(data: RunData, elections: tuple[Election, ...], verification: Verification | None) -> tuple[Fact, ...]:
-    speed = _speed_facts(data.result) if data.result is not None else ()
+    speed = _speed_facts(data.result) if data.result is not None else _capacity_fact(data.series)
     gap = max(_outages(data), key=lambda one: one.seconds, default=None)
     many = sum(not election.stalled for election in elections)
     word = f"{many} election{'s' * (many != 1)}" if many else "no election"
     writes: tuple[Fact, ...] = ()
     if gap is not None:
         several = len(_outages(data)) > 1
-        about = f"± {gap.uncertainty_s:.2f} s{', the longest' if several else ''}; {outage_cause(gap) or word}"
+        cause = outage_cause(gap, data.account.member_name) or word
+        about = f"± {gap.uncertainty_s:.2f} s{', the longest' if several else ''}; {cause}"
         writes = (Fact("Write downtime", f"{gap.seconds:.2f}", "s", about, "warn"),)
     elif data.drill is not None or (data.result is not None and data.result.outcome.writes_ok):
         writes = (Fact("Write downtime", "none", "", word, "good"),)
@@ -197,6 +200,15 @@ def _speed_facts(result: ScenarioResult) -> tuple[Fact, ...]:
             "Latency p99", milliseconds(p99), "ms" if p99 is not None else "", late if p99 is not None else "", "plain"
         ),
     )
+
+
+def _capacity_fact(series: Series | None) -> tuple[Fact, ...]:
+    if series is None or (found := series.capacity) is None:
+        return ()
+    if found.rps is None:
+        return (Fact("Capacity", "none", "", f"no rate was sustained at {found.objective}", "bad"),)
+    about = f"at {found.objective}" + ", not confirmed" * (not found.confirmed)
+    return (Fact("Capacity", f"{'≥ ' * found.at_least}{found.rps:,}", found.unit, about),)
 
 
 def _lost_fact(verification: Verification | None) -> tuple[Fact, ...]:

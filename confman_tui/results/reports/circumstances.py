@@ -43,12 +43,18 @@ def nodes_of(data: RunData) -> list[str]:
     return [one_line(node, 120) for node in held[:9]]
 
 
+def _system(data: RunData) -> str:
+    """``etcd 3.5.16``; empty if unknown, and for Confman."""
+    system = part_of(data.document, "cluster").get("system")
+    return one_line(system, 40) if isinstance(system, str) and not system.lower().startswith("confman") else ""
+
+
 def cluster_words(data: RunData) -> str:
     """``demo cluster of 3 nodes``, ``127.0.0.1:6100 and 2 more nodes``."""
     nodes = nodes_of(data)
     count = f"{len(nodes)} node{'s' * (len(nodes) != 1)}"
     if part_of(data.document, "settings").get("demo") is True:
-        return f"demo cluster of {count}" if nodes else "demo cluster"
+        return " ".join(filter(None, (_system(data), f"demo cluster of {count}" if nodes else "demo cluster")))
     if not nodes:
         return ""
     more = f" and {len(nodes) - 1} more node{'s' * (len(nodes) != 2)}" if len(nodes) > 1 else ""
@@ -136,14 +142,15 @@ def limits_of(data: RunData) -> list[str]:
     result = data.result
     found: list[str] = []
     nodes = nodes_of(data)
-    if part_of(data.document, "settings").get("demo") is True and (result is None or result.fsync is not None):
+    is_demo = part_of(data.document, "settings").get("demo") is True
+    if is_demo and not _system(data) and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
     if nodes and not data.watched and all(_host(node) in _LOOPBACK for node in nodes):
         found.append("Nodes and load shared one machine: they competed for CPU.")
     if result is None:
         return found
     found += store_lines([result])
-    found.append("Latencies are those of successful requests; failed ones count as failures alone.")
+    found.append("Latencies are those of successful requests; failed requests are only counted.")
     longest = max((election.without_writes_s or 0.0 for election in result.elections), default=0.0)
     if result.rate is None and longest >= _LONG_GAP_S:
         found.append(

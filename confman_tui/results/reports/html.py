@@ -124,7 +124,7 @@ def _page(report: RunReport, anchor: str) -> Page:
         time=tuple(over_time(story)) if story is not None else (),
         data=_json(_hover_data(story)) if story is not None else Markup("null"),
         evidence=tuple(filter(None, map(evidence_picture, report.findings))),
-        waterfall=waterfall(report.measured),
+        waterfall=waterfall(report.measured, report.story.name if report.story else short_node),
         latency=_of_latencies(_latencies(report)),
         series=tuple(map(picture, series_graphs(report.series))) if report.series is not None else (),
     )

@@ -61,8 +61,8 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         problems.append("The run's folder holds no results.")
     kept = Verdict(tuple(ExitReason(figures.exit_code or 0, word, word) for word in figures.reasons))
     seen = account.watched.view
-    if is_watch and seen and manifest.ended:
-        account.roles.take(replace(seen, at=manifest.ended))  # of a calm end, a watch keeps no view
+    if is_watch and manifest.ended:
+        account.extend_to(manifest.ended)
     return RunData(
         id=run.id,
         kind=manifest.kind,

@@ -12,7 +12,7 @@ from math import ceil
 from confman_tui.cluster.states import STATE_WORDS, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.load.run_model import Cause
-from confman_tui.results.account import Account, Happening, outage_words
+from confman_tui.results.account import Account, Happening, Name, outage_words
 from confman_tui.results.files.timeline_rows import Timeline, TimelineRow
 from confman_tui.results.formatting import one_line, short_node
 from confman_tui.results.graphs.model import Mark
@@ -66,6 +66,7 @@ class Story:
     """What happened; the role of each is its `Kind`."""
     warmup_s: float
     streams: tuple[StreamSample, ...] = ()
+    name: Name = short_node
 
 
 def story_of(
@@ -86,7 +87,7 @@ def story_of(
         return None
     # a repeated run's result has those of the earlier ones, too
     since = origin - _BEFORE_S
-    gaps = tuple(_gap(outage, origin, end) for outage in outages if outage.start > since)
+    gaps = tuple(_gap(outage, origin, end, account.member_name) for outage in outages if outage.start > since)
     writes = [Lane("writes", gaps)] if any(row.writes_ok for row in rows) or gaps else []
     step = max(1, ceil(len(rows) / MOST_ROWS_DRAWN))
     return Story(
@@ -94,11 +95,12 @@ def story_of(
         length_s=end - origin,
         rows=rows if step == 1 else tuple(_together(rows[at : at + step]) for at in range(0, len(rows), step)),
         row_s=step,
-        lanes=(*_lanes(roles, origin, end), *writes),
+        lanes=(*_lanes(roles, origin, end, account.member_name), *writes),
         gaps=gaps,
         flags=tuple(Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in happened if one.at > since),
         warmup_s=sum(row.seconds for row in rows if row.warmup),
         streams=tuple(account.streams),
+        name=account.member_name,
     )
 
 
@@ -109,9 +111,9 @@ def _by_rows(rows: Sequence[TimelineRow]) -> Roles:
     return roles
 
 
-def _lanes(roles: Roles, origin: float, end: float) -> Iterator[Lane]:
+def _lanes(roles: Roles, origin: float, end: float, name_of: Name) -> Iterator[Lane]:
     """Those of the leader, the term and each node."""
-    names = [short_node(node) for node in roles.nodes]
+    names = [name_of(node) for node in roles.nodes]
 
     def lane(name: str, track: Track[V], shown: Callable[[V], tuple[str, str, str]]) -> Lane:
         """``shown`` gives a value's kind, label and tip; neighbours that look alike are one period."""
@@ -119,7 +121,7 @@ def _lanes(roles: Roles, origin: float, end: float) -> Iterator[Lane]:
         return Lane(name, tuple(Span(some[0][0] - origin, some[-1][1] - origin, *look) for look, some in alike))
 
     def leads(node: str | None) -> tuple[str, str, str]:
-        name = short_node(node)
+        name = name_of(node)
         return (node_class(name, names), name, f"{name} leads") if node else ("no-leader", "", "no leader known")
 
     def was(name: str, value: tuple[NodeState, int | None]) -> tuple[str, str, str]:
@@ -131,9 +133,9 @@ def _lanes(roles: Roles, origin: float, end: float) -> Iterator[Lane]:
     yield from (lane(name, track, partial(was, name)) for name, track in zip(names, roles.nodes.values(), strict=True))
 
 
-def _gap(outage: Outage, origin: float, end: float) -> Span:
+def _gap(outage: Outage, origin: float, end: float, name: Name) -> Span:
     start_s, end_s = max(outage.start - origin, 0.0), min(outage.end, end) - origin
-    return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_words(outage), 200))
+    return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_words(outage, name), 200))
 
 
 def node_class(name: str, nodes: Sequence[str]) -> str:

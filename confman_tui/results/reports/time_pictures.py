@@ -8,7 +8,7 @@ from itertools import accumulate
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import STATE_WORDS
 from confman_tui.load.run_model import Cause
-from confman_tui.results.account import Kind
+from confman_tui.results.account import Kind, Name
 from confman_tui.results.files.timeline_rows import TimelineRow
 from confman_tui.results.formatting import one_line, short_node
 from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Point, Unit
@@ -25,7 +25,7 @@ _STEPS_S = (
 )
 """Seconds between ticks."""
 MOST_DRAWN = 40
-_NO_WRITES = {"no-writes": "no write acknowledged"}
+_NO_WRITES = {"no-writes": "write downtime"}
 
 
 def over_time(story: Story) -> list[Picture]:
@@ -85,7 +85,7 @@ def _latency(story: Story) -> Graph | None:
 
 def _streams(story: Story, view: StreamView) -> Graph | None:
     """Watch events or lease renewals by member; None if the run had none."""
-    lines = view.lines(story.streams, story.origin, short_node, [f"node-{number}" for number in range(9)])
+    lines = view.lines(story.streams, story.origin, story.name, [f"member-{number}" for number in range(9)])
     values = [point[1] for line in lines for point in line.points if point]
     if not values:
         return None
@@ -120,15 +120,15 @@ def _lanes(story: Story) -> Picture:
     return lanes("Cluster", about, story.lanes, x, {**legend, **_NO_WRITES}, flags, shades)
 
 
-def waterfall(elections: Sequence[Election]) -> Picture | None:
-    """The steps of each election, all on one scale, and below them its time without writes; of many elections, the
+def waterfall(elections: Sequence[Election], name: Name = short_node) -> Picture | None:
+    """The steps of each election, all on one scale, and below them its write downtime; of many elections, the
     longest. None without any."""
     held = [election for election in elections if _steps(election)]
     if not held:
         return None
     longest = sorted(held, key=lambda one: one.without_writes_s or 0.0, reverse=True)[:MOST_DRAWN]
     shown = [election for election in held if election in longest]
-    rows = [lane for election in shown for lane in _of_election(election)]
+    rows = [lane for election in shown for lane in _of_election(election, name)]
     about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen healthy."
     about += f" The {len(shown)} longest of {len(held)}." if len(held) > len(shown) else ""
     axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
@@ -143,12 +143,12 @@ def _steps(election: Election) -> list[Span]:
     return [Span(start, end, f"step-{place}", "", STEPS[place][1]) for start, (place, end) in steps if end > start]
 
 
-def _of_election(election: Election) -> tuple[Lane, Lane]:
-    leader = short_node(election.new_leader) if election.new_leader is not None else "no leader elected"
+def _of_election(election: Election, name: Name) -> tuple[Lane, Lane]:
+    leader = name(election.new_leader) if election.new_leader is not None else "no leader elected"
     gap, end = election.without_writes_s, election.first_write_s
     spans = []
     if gap is not None:
         words, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s write downtime", max(end or gap, gap)
-        spans.append(Span(end - gap, end, "no-writes", words, "no write acknowledged"))
-    names = (one_line(short_cause(election), 34), one_line(f"→ {leader}, term {term_words(election)}", 34))
+        spans.append(Span(end - gap, end, "no-writes", words, "write downtime"))
+    names = (one_line(short_cause(election, name), 34), one_line(f"→ {leader}, term {term_words(election)}", 34))
     return Lane(names[0], tuple(_steps(election))), Lane(names[1], tuple(spans))

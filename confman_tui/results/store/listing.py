@@ -118,10 +118,10 @@ def kept_table(run: StoredRun) -> Table:
     ]
     commit = one.git_commit[:12] + (f" on {one.git_branch}" if one.git_branch else "") if one.git_commit else ""
     return Table.of_pairs(
-        "Kept",
+        "Saved run",
         ("run", one.id),
         ("label", one.label),
-        ("what", f"{one.kind}: {one.scenario}, tier {one.tier}" + (f", {load}" if load else "")),
+        ("what", ", ".join(filter(None, (f"{one.kind}: {one.scenario}", one.tier and f"tier {one.tier}", load)))),
         ("state", state_of(one)),
         ("began", iso(one.started, "seconds")),
         ("lasted", f"{one.duration_s:.1f} s" if one.duration_s is not None and one.ended is not None else ""),

@@ -68,13 +68,13 @@ def happened_table(happened: Sequence[Happening], began: float) -> Table:
     return Table.of_pairs("What happened", *((f"{one.at - began:.2f} s", one.text) for one in happened))
 
 
-def elections_table(elections: Sequence[Election]) -> Table:
+def elections_table(elections: Sequence[Election], name: Name = short_node) -> Table:
     """Each election's steps in seconds."""
     fields = {short: field for field, _, short in STEPS} | {"all agree": "agree_s"}
     rows = [
         (
-            *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one)),
-            *(short_node(one.new_leader) + " again" * one.stalled, term_words(one).replace(" to ", " → ")),
+            *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name)),
+            *(name(one.new_leader) + " again" * one.stalled, term_words(one).replace(" to ", " → ")),
             *(hundredths(getattr(one, field)) for field in fields.values()),
             NOTHING if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
             hundredths(one.client_stall_s),

@@ -38,6 +38,10 @@ def course(stored: StoredRun, result: ScenarioResult | None, stop: Stop) -> Cour
         history, span = _fed(reader, stop)
     except ResultsError as error:
         return Course(problem=f"no graphs: {error}")
+    manifest = stored.manifest
+    if manifest.kind == "watch" and (view := history.account.watched.view) is not None:
+        span = (history.first or manifest.started, max(manifest.ended or 0.0, view.at))
+        history.account.extend_to(span[1])
     if result is not None:
         start = result.outcome.started - result.warmup_s
         span = (min(start, span[0]), result.outcome.ended) if span is not None else (start, result.outcome.ended)

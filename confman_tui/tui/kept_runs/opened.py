@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from datetime import datetime
+from functools import partial
 from threading import Event as Stop
 from typing import ClassVar
 
@@ -17,14 +18,19 @@ from textual.events import Resize
 from textual.widgets import Static
 
 from confman_tui.clients.node_names import short_names
+from confman_tui.results.account import Account
 from confman_tui.results.store import listing
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import StoredRun
+from confman_tui.results.tables.health_tables import members_table, seen_findings_table
+from confman_tui.results.watch_words import watch_headline
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.election_card import card
 from confman_tui.tui.kept_runs.course import Course, course
 from confman_tui.tui.kept_runs.reading import OpenedRun
+from confman_tui.tui.node_names import display_names
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.rows import DRILL, Row
 from confman_tui.tui.screens.details import DetailsDialog
@@ -35,7 +41,11 @@ from confman_tui.tui.screens.sheet import Block, said
 from confman_tui.tui.state import UiState, initial
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.graph import LatencyGraph, ThroughputGraph
+from confman_tui.tui.widgets.stream_graphs import LeaseGraph, WatchGraph
 from confman_tui.tui.widgets.timeline import ClusterTimeline
+
+MOST_CARDS = 20
+"""Of a watch's elections, the latest are shown; its report has all."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,16 +99,20 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         self._window = TimeWindow()
         self.course: Course | None = None
         self._stop = Stop()
-        self._timeline = ClusterTimeline(self._window, id="kept-timeline")
-        self._throughput = ThroughputGraph(renderer, empty_text="reading …", id="kept-throughput")
-        self._latency = LatencyGraph(renderer, empty_text="reading …", id="kept-latency")
+        self._timeline = ClusterTimeline(self._window, writes=manifest.kind != "watch", id="kept-timeline")
+        self._graphs = (
+            ThroughputGraph(renderer, empty_text="reading …", id="kept-throughput"),
+            LatencyGraph(renderer, empty_text="reading …", id="kept-latency"),
+        )
+        self._stream_graphs = (WatchGraph(renderer), LeaseGraph(renderer))
+        for graph in self._stream_graphs:
+            graph.display = False
 
     def above(self) -> ComposeResult:
         yield Static(id="kept-head", markup=False)
         yield self._timeline
-        with Container(id="kept-graphs"):
-            yield self._throughput
-            yield self._latency
+        yield Container(*self._graphs, id="kept-graphs")
+        yield from self._stream_graphs
 
     def on_mount(self) -> None:
         # (Textual also calls the handlers of the base classes)
@@ -121,6 +135,9 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         if self._window.zoom_in() if closer else self._window.zoom_out():
             self._draw()
 
+    def stamp(self) -> object:
+        return self.course is None
+
     def columns(self) -> tuple[list[Block], list[Block]]:
         stored = self.kept.stored
         if self.kept.result is None:
@@ -132,6 +149,8 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         """Show the run over time, after reading it on another thread."""
         found = await on_thread(lambda: course(self.kept.stored, self.kept.result, self._stop), "saved run")
         self.course = found
+        if (health := found.history.assessments.latest) is not None:
+            self._names = display_names(found.history.nodes, health)
         if found.span is not None:
             self._window.fit(self.kept.stored.manifest.scenario, *found.span)
         self._report()
@@ -154,8 +173,32 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
             return
         axis = self._window.axis(found.span[1])
         self._timeline.show(axis, found.history)
-        for graph in (self._throughput, self._latency):
+        for stream_graph, is_there in zip(self._stream_graphs, found.history.streaming, strict=True):
+            stream_graph.display = is_there
+        for graph in (*self._graphs, *self._stream_graphs):
             graph.show(graph.over(axis, found.history, dict(self._names)))
+
+
+class OpenedWatch(OpenedScenario):
+    """A watch: its lanes, its elections, and the members' health."""
+
+    def on_mount(self) -> None:
+        for graph in self._graphs:
+            graph.display = False
+
+    def show(self) -> None:
+        stored = self.kept.stored
+        account = self.course.history.account if self.course is not None else Account()
+        words, manifest = listing.state_of(stored.manifest), stored.manifest
+        if (view := account.watched.view) is not None:
+            words += f" · {watch_headline(account.watched, manifest.ended or view.at)}"
+        record = account.watched.health
+        health = (
+            [members_table(record.latest, "Members at the end"), seen_findings_table(record)] if record.latest else []
+        )
+        self.write("verdict", said((words, "plain")), *health)
+        self.write("figures", *(partial(card, one, self._names) for one in account.elections[-MOST_CARDS:]))
+        self.write("rest", listing.kept_table(stored))
 
 
 class OpenedDrill(RoundsDialog, OpenedDialog):
@@ -186,7 +229,7 @@ def dialog_for(run: OpenedRun, renderer: ChartRenderer, doing: Doing) -> OpenedD
         return OpenedDrill(run, renderer, doing)
     if run.series is not None:
         return OpenedSeries(run, renderer, doing)
-    return OpenedScenario(run, renderer, doing)
+    return (OpenedWatch if run.stored.manifest.kind == "watch" else OpenedScenario)(run, renderer, doing)
 
 
 def title_of(run: Manifest) -> str:

@@ -166,7 +166,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     def offered(self) -> tuple[KeyHint, ...]:
         found = hints(self.circumstances(), self.options.keymap, self.TABLE, self._why_not)
-        going = "again" if self.clock.ended else "resume" if self.clock.paused else "pause"
+        going = "restart" if self.clock.ended else "resume" if self.clock.paused else "pause"
         return tuple(replace(hint, label=going) if hint.action == "replay.pause" else hint for hint in found)
 
     def _election(self, step: int) -> Mark | None:

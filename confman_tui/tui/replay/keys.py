@@ -27,11 +27,9 @@ _MOVING = (
     ),
     Action("replay.next", "n", "election", "Go to the next election", "Replay", 3, "replay_election(1)"),
     Action("replay.previous", "N", "election", "Go to the election before", "Replay", 3, "replay_election(-1)"),
-    Action("replay.tenth0", "0", "tenths", "Go to the start", "Replay", 4, "replay_tenth(0)"),
+    Action("replay.tenth0", "0", "jump", "Go to the start", "Replay", 4, "replay_tenth(0)"),
     *(
-        Action(
-            f"replay.tenth{n}", str(n), "tenths", f"Go to {n * 10} % of the replay", "Replay", 4, f"replay_tenth({n})"
-        )
+        Action(f"replay.tenth{n}", str(n), "jump", f"Go to {n * 10} % of the replay", "Replay", 4, f"replay_tenth({n})")
         for n in range(1, 10)
     ),
 )
@@ -46,7 +44,7 @@ REPLAY = KeyTable(
         (("replay.back", "replay.forward"), "5 s"),
         (("replay.slower", "replay.faster"), "speed"),
         (("replay.next", "replay.previous"), "election"),
-        (tuple(f"replay.tenth{n}" for n in range(10)), "tenths"),
+        (tuple(f"replay.tenth{n}" for n in range(10)), "jump"),
         (("zoom_in", "zoom_out"), "zoom"),
     ),
 )

@@ -9,8 +9,12 @@ from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.results.account import Account
 from confman_tui.results.cluster_events import ClusterChanged, ElectionMeasured, WindowClosed
 from confman_tui.results.files.timeline_rows import Timeline, read_timeline
+from confman_tui.results.reports.building import report_of
+from confman_tui.results.reports.sources import data_of
 from confman_tui.results.reports.story import MOST_ROWS_DRAWN, story_of
 from confman_tui.results.reports.time_pictures import over_time, throughput
+from confman_tui.results.store.run_store import RunStore
+from tests.support import screen_runs
 from tests.support.report_runs import the_election, timeline
 from tests.support.result_samples import NODES, START
 
@@ -101,3 +105,14 @@ def test_a_watch_has_lanes_and_no_graphs():
     story = story_of(Timeline(), recorded(), (), ())
     assert lanes(story)["leader"] == [("127.0.0.1:6100", 0, 20.32), ("", 20.32, 22.61), ("127.0.0.1:6200", 22.61, 22.7)]
     assert [picture.title for picture in over_time(story)] == ["Cluster"]
+
+
+def test_a_watch_names_members_and_their_trouble_lasts_to_its_end(tmp_path):
+    screen_runs.keep_watch(tmp_path)
+    store = RunStore(tmp_path)
+    report = report_of(data_of(store.find("latest")))
+    found = lanes(report.story)
+    assert found["leader"] == [("n1", 0.0, 30.0)]
+    assert found["n3"] == [("follower", 0.0, 10.0), ("down", 10.0, 30.0)]
+    (findings,) = [table for table in report.wide_tables if table.title == "Health findings"]
+    assert findings.rows[0][-3:] == ("active", "1", "20.0 s")

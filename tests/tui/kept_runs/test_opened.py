@@ -1,8 +1,11 @@
 """A kept run opened: the same widgets as live, filled from its folder."""
 
+import re
+
 import pytest
 
-from confman_tui.session.events import DrillEnded
+from confman_tui.history.stream_records import StreamSample
+from confman_tui.session.events import DrillEnded, StreamsSampled
 from confman_tui.tui.kept_runs.opened import OpenedDialog, OpenedDrill, OpenedScenario, OpenedSeries
 from confman_tui.tui.screens.dialog import Box, Dialog
 from tests.support import result_samples, screen_runs, screen_story
@@ -131,3 +134,27 @@ async def test_a_drill_and_a_series_open_as_they_end(tmp_path):
     async with open_screen(tmp_path / "series") as board:
         assert isinstance(await open_first(board), OpenedSeries)
         assert "knee at 10 users" in board.text()
+
+
+async def test_a_watch_opens_with_its_lanes_and_the_members_health(tmp_path):
+    screen_runs.keep_watch(tmp_path)
+    async with open_screen(tmp_path) as board:
+        await open_first(board)
+        await until(lambda: "Members at the end" in board.text())
+        text = board.text()
+        assert "n3 was down" in text
+        assert re.search(r"n3 is down.* active +1 +20\.0 s", text), "it lasts until the watch ends"
+        assert re.search(r"│n3 +─+╳+│", text)
+        assert "No results" not in text
+        assert "throughput" not in text
+
+
+async def test_a_run_with_leases_opens_with_their_graph(tmp_path):
+    node, begun = screen_story.NODES[0], START + 46
+    samples = [StreamSample(begun + at, begun + at + 1, renewal_ms={node: 5.0}, alive=10) for at in range(5)]
+    events = story(46) + [(begun + 12, StreamsSampled(sample)) for sample in samples]
+    screen_runs.keep(tmp_path, screen_runs.result(started=begun), events)
+    async with open_screen(tmp_path, (120, 70)) as board:
+        await open_first(board)
+        await until(lambda: "lease renewal (max, ms) · 10 alive" in board.text())
+        assert "write-to-event" not in board.text()

@@ -75,7 +75,7 @@ async def test_it_says_that_it_is_a_replay_and_where_it_stands(tmp_path):
         await replay.press("space")
         assert "▶ REPLAY 00:12 of 00:57 · 2 ×" in replay.lines()[0]
         await replay.wait(100.0)
-        assert "■ REPLAY 00:57 of 00:57 · at its end" in replay.lines()[0]
+        assert "■ REPLAY 00:57 of 00:57 · ended" in replay.lines()[0]
         assert "space again" in replay.lines()[-1]
         await replay.press("space")
         assert replay.position == 0.0
