@@ -675,7 +675,7 @@ async def test_the_drill_has_a_row_while_it_runs_and_afterwards(tmp_path):
             assert "✓ drill passed" in board.text()
             assert "✓ 1.0 s" in board.text()
             if size == (120, 40):
-                place = next(y for y, line in enumerate(board.lines()) if "  drill  " in line)
+                place = next(y for y, line in enumerate(board.lines()) if re.search(r"  drill +✓", line))
                 table = board.app.dashboard.table
                 await board.pilot.click(table, offset=(20, place - table.region.y))
             else:

@@ -145,7 +145,7 @@ async def test_an_idle_screen_shows_what_can_be_run_and_how_fast_the_nodes_answe
         await board.drawn()
         text = board.text()
         assert "2  write-10u         10 users, writes, 15 s" in text
-        assert "e  election drill" in text
+        assert "e  drill   z  capacity" in text
         assert "health check latency" in text
         assert "★ :6100  ▄ :6200  ▄ :6300" in text
         await board.play(story for story in screen_story.election_run(T) if story[0] > T + 29)

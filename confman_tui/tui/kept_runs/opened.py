@@ -23,6 +23,7 @@ from confman_tui.results.store import listing
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.results.tables.health_tables import members_table, seen_findings_table
+from confman_tui.results.tables.model import NO_TABLE
 from confman_tui.results.watch_words import watch_headline
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.axis import TimeWindow
@@ -193,10 +194,8 @@ class OpenedWatch(OpenedScenario):
         if (view := account.watched.view) is not None:
             words += f" · {watch_headline(account.watched, manifest.ended or view.at)}"
         record = account.watched.health
-        health = (
-            [members_table(record.latest, "Members at the end"), seen_findings_table(record)] if record.latest else []
-        )
-        self.write("verdict", said((words, "plain")), *health)
+        members = members_table(record.latest, "Members at the end") if record.latest is not None else NO_TABLE
+        self.write("verdict", said((words, "plain")), members, seen_findings_table(record))
         self.write("figures", *(partial(card, one, self._names) for one in account.elections[-MOST_CARDS:]))
         self.write("rest", listing.kept_table(stored))
 

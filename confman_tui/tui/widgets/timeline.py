@@ -86,7 +86,8 @@ class ClusterTimeline(PictureWidget, can_focus=True):
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
         """The rows: one per node, writes, reads if they are checked, and terms."""
-        return max(len(self._names), 1) + 2 + (self._view is not None and self._view[1].reads.any)
+        reads = self._view is not None and self._view[1].reads.any
+        return max(len(self._names), 1) + self._lanes.writes + reads + 1
 
     def on_mount(self) -> None:
         """Draw the empty frame."""

@@ -144,7 +144,7 @@ async def test_a_watch_opens_with_its_lanes_and_the_members_health(tmp_path):
         text = board.text()
         assert "n3 was down" in text
         assert re.search(r"n3 is down.* active +1 +20\.0 s", text), "it lasts until the watch ends"
-        assert re.search(r"│n3 +─+╳+│", text)
+        assert re.search(r"│n3 +─+╳+ *│", text)
         assert "No results" not in text
         assert "throughput" not in text
 

@@ -76,7 +76,7 @@ async def test_it_says_that_it_is_a_replay_and_where_it_stands(tmp_path):
         assert "▶ REPLAY 00:12 of 00:57 · 2 ×" in replay.lines()[0]
         await replay.wait(100.0)
         assert "■ REPLAY 00:57 of 00:57 · ended" in replay.lines()[0]
-        assert "space again" in replay.lines()[-1]
+        assert "space restart" in replay.lines()[-1]
         await replay.press("space")
         assert replay.position == 0.0
         assert not replay.app.clock.paused
