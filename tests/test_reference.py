@@ -1,14 +1,14 @@
 """The manual describes every flag, JSON field and CSV column, and none that is gone.
 
-``python -m tests.reference`` updates the tables; a new field then needs its description in the page.
+``python -m tests.support.reference`` updates the tables; a new field then needs its description in the page.
 """
 
 import pytest
 
 from confman_tui.cluster.states import FactKind, NodeState
 from confman_tui.load.run_model import Cause
-from tests.reference import fields, flags, samples
-from tests.reference.blocks import MANUAL, blocks_of
+from tests.support.reference import fields, flags, samples
+from tests.support.reference.blocks import MANUAL, blocks_of
 
 
 @pytest.fixture(scope="module")

@@ -4,7 +4,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.reference import fields, flags, samples
+from tests.support.reference import fields, flags, samples
 
 with tempfile.TemporaryDirectory() as scratch:
     written = fields.collect([*samples.made(Path(scratch, "made")), *samples.of_real_runs(Path(scratch, "real"))])

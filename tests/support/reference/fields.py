@@ -9,7 +9,7 @@ from typing import Any
 from confman_tui.load.generator_use import GAUGES
 from confman_tui.load.run_model import Cause
 from confman_tui.settings.options import SETTINGS
-from tests.reference.blocks import MANUAL, blocks_of, replace_blocks, rows_of, table
+from tests.support.reference.blocks import MANUAL, blocks_of, replace_blocks, rows_of, table
 
 PAGES = (MANUAL / "JSON.md", MANUAL / "FILES.md")
 

@@ -6,7 +6,7 @@ from confman_tui.results.thresholds.metrics import METRICS
 from confman_tui.settings.help import BY_COMMAND, flag_row
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.setting import BENCH, EVERY_COMMAND, MAKES_LOAD, SUBCOMMANDS, Setting
-from tests.reference.blocks import MANUAL, replace_blocks, table
+from tests.support.reference.blocks import MANUAL, replace_blocks, table
 
 PAGES = (MANUAL / "FLAGS.md", MANUAL / "METRICS.md")
 GROUPS = {name: tuple(settings) for name, settings in groupby(SETTINGS, key=lambda setting: setting.group)}
