@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from math import inf
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from gevent.lock import BoundedSemaphore
 
@@ -26,6 +26,7 @@ from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.calls import call_makers, mixed
+from confman_tui.load.client_pool import AnyClient, ClientPool
 from confman_tui.load.connection import ClientOptions
 from confman_tui.load.entries import WriteMaker, reads_of
 from confman_tui.load.http_client import Client
@@ -39,9 +40,6 @@ from confman_tui.settings.values import MAX_PAYLOAD, shown
 from confman_tui.settings.workload import Workload
 from confman_tui.systems.interface import GRPC
 from confman_tui.workloads.data.key_registry import read_registry
-
-if TYPE_CHECKING:
-    from confman_tui.load.grpc_client import GrpcClient
 
 _SIGN_EVERY_S = 0.05
 """Least time between two reports of trouble: a failing cluster can produce thousands of failures a second."""
@@ -71,11 +69,12 @@ class RunContext:
         self.observer = observer
         self.stock = stock
         self.credentials = Credentials(plan.access, plan.api_key)
-        self.make_client: Callable[[ClientOptions], Client | GrpcClient] = Client
+        self.make_client: Callable[[ClientOptions], AnyClient] = Client
         if plan.access.protocol == GRPC:
             from confman_tui.load import grpc_client  # only now: protobuf costs each process memory
 
             self.make_client = grpc_client.GrpcClient
+        self._pool: ClientPool | None = None
         self.login_lock = BoundedSemaphore()
         self._ssl_context: Any = None
         self.read_route = ROUTES[Reads.LEADER if plan.target is Target.LEADER else plan.reads]
@@ -178,6 +177,13 @@ class RunContext:
         if node not in self._short:
             self._short = {node: full_name(node), **short_names(self.board.current.nodes)}
         return self._short[node]
+
+    def client_for_user(self, options: ClientOptions) -> AnyClient:
+        """A client of the user's own or, in an open loop, the one that all users share."""
+        if self.schedule is None:
+            return self.make_client(options)
+        self._pool = self._pool or ClientPool(self.make_client, options)
+        return self._pool
 
     def enrol(self) -> int:
         """A number of its own for each user, from 0."""

@@ -13,6 +13,7 @@ from confman_tui.clients.policy import Call, Login, Refusal, Step
 from confman_tui.load import causes
 from confman_tui.load.calls import Asked
 from confman_tui.load.causes import RequestFailure
+from confman_tui.load.client_pool import AnyClient
 from confman_tui.load.connection import ClientOptions
 from confman_tui.load.context import RunContext
 from confman_tui.load.http_client import Answer
@@ -41,14 +42,18 @@ class Exchange:
     asked: Asked
 
     def __init__(
-        self, shared: RunContext, options: ClientOptions, accepts: Callable[[bytes], bool] | None = None
+        self,
+        shared: RunContext,
+        options: ClientOptions,
+        accepts: Callable[[bytes], bool] | None = None,
+        client: AnyClient | None = None,
     ) -> None:
-        """``accepts`` checks the body of each 200 instead of `Asked.is_in`."""
+        """``accepts`` checks the body of each 200 instead of `Asked.is_in`. Without a ``client`` it makes a new one."""
         self._shared = shared
         self._credentials = shared.credentials
         self._timeout_s = options.timeout_s
         self._accepts = accepts
-        self._client = shared.make_client(options)
+        self._client = client or shared.make_client(options)
         self.close = self._client.close
         self._answer: Answer | None = None
         self.node = ""

@@ -8,7 +8,7 @@ moment a request was due, not from the moment it could be sent at last. Both are
 ``--u_latency``: "corrected" from the intended start, "uncorrected" from the actual one.
 
 All users of a process share one schedule. A user that is free takes the next request that is due; when none is, it
-waits in line, and a timer hands the next one to the user that has waited longest, so that all connections take turns.
+waits in line, and a timer hands the next one to the user that has waited longest, so that all users take turns.
 When no user is free, requests wait: the backlog.
 """
 

@@ -89,7 +89,8 @@ class ConfmanUser(FastHttpUser):
         super().__init__(environment)
         self.shared: RunContext = shared
         self.number = shared.enrol()
-        self._exchange = Exchange(shared, client_options(self, shared), self.is_answered_by)
+        options = client_options(self, shared)
+        self._exchange = Exchange(shared, options, self.is_answered_by, shared.client_for_user(options))
         # For subclasses: the current request, or the latest one.
         self.node = ""
         """Base URL that it was sent to first."""

@@ -43,8 +43,6 @@ def test_requests_go_out_at_the_rate_and_each_is_counted(engine, server, tmp_pat
     assert all(sample.rate == 50.0 for sample in samples)
     served = server.control()
     assert (served["get"], served["put"]) == (outcome.reads_ok, outcome.writes_ok)
-    # all users take turns: each has a connection
-    assert served["connections"] >= 8
     # whatever began late waited before, never after: corrected is the larger one, everywhere
     uncorrected = outcome.uncorrected
     assert uncorrected is not None
@@ -120,6 +118,15 @@ def test_requests_without_a_known_node_never_began(engine):
     assert outcome.uncorrected is not None
     assert outcome.uncorrected.p99_us is None
     assert samples[-1].not_started == 50
+
+
+def test_idle_users_open_no_connections(engine, server):
+    """Each would put a handshake into a latency. Only a stall of seconds could keep half of these users busy."""
+    server.seed(list(KEYS))
+    engine.set_targets(server.url, (server.url,))
+    outcome = run(engine, plan(users=100, seconds=2, write_share=0.0, rate=50.0))
+    assert outcome.reads_ok > 50
+    assert server.control()["connections"] < 50
 
 
 def test_nothing_is_left_of_many_runs(engine, server):
