@@ -52,7 +52,7 @@ def run_compare(settings: Settings) -> tuple[str, int]:
             reasons.append(ExitReason(EXIT_WORSE, f"worse: {worse}"))
         unsaid = [one.name for one in comparisons if one.of(Verdict.TOO_FEW)]
         if unsaid and not worse:
-            _say(f"--fail-on worse: too few runs to say whether all of it is worse: {', '.join(unsaid)}")
+            _say(f"--fail-on worse: too few runs to check every metric of {', '.join(unsaid)}")
     for reason in reasons:
         _say(f"{reason.text} (exit code {reason.code})")
     return text, exit_code_of(reasons)

@@ -199,7 +199,7 @@ def verification_table(v: Verification | None, name: Name = short_node) -> Table
         ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
         ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' * bool(v.late)})", "bad"),
         ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
-        ("acknowledged", count(v.acknowledged) + f" ({v.by_probe:,} of the probe)" * bool(v.by_probe)),
+        ("acknowledged", count(v.acknowledged) + f" ({v.by_probe:,} probe writes)" * bool(v.by_probe)),
         ("read back", f"{v.checked:,} in {seconds(v.seconds)}"),
         ("rejected", count(v.refused)),
         ("indeterminate", f"{v.unknown:,}, {v.recovered:,} applied"),

@@ -213,5 +213,5 @@ def read_back_note(result: ScenarioResult) -> str:
     if v is None:
         return ""
     warm = v.acknowledged - v.by_probe - counted if result.warmup_s and not result.repeats else 0
-    more = [f"{count:,} of the {whose}" for count, whose in ((v.by_probe, "probe"), (warm, "warm-up")) if count > 0]
+    more = [f"{count:,} {kind} writes" for count, kind in ((v.by_probe, "probe"), (warm, "warm-up")) if count > 0]
     return f"the acknowledged writes include {' and '.join(more)}" * bool(more)

@@ -61,11 +61,11 @@ class LateCheck:
         if not len(self._writes):
             return
         if (wait_s := self._writes.last_ended + late_s - self._clock()) > 0 and not self._leaving.is_set():
-            self._phase(f"waiting {wait_s:.0f} s for late effects of refused writes")
+            self._phase(f"waiting {wait_s:.0f} s for late effects of rejected writes")
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self._leaving.wait(), wait_s)
         count = len(self._writes)
-        self._phase(f"{count:,} refused write{'s' * (count != 1)} once more")
+        self._phase(f"{count:,} rejected write{'s' * (count != 1)} again, for late effects")
         await self._read()
         self._writes = LateWrites()
         for name, keys in self._found.items():
@@ -94,7 +94,7 @@ class LateCheck:
             self._found.setdefault(name, []).extend(keys)
             self._emit(LateWritesFound(self._runs[name].name, self._clock(), tuple(keys)))
         if reading.read < reading.total:
-            text = f"{reading.total - reading.read:,} of {reading.total:,} refused writes could not be read once more"
+            text = f"{reading.total - reading.read:,} of {reading.total:,} rejected writes could not be checked again"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
         if isinstance(results[0], Exception):
             raise results[0]

@@ -48,7 +48,7 @@ def test_fail_on_worse(labelled, capsys):
     assert compare(labelled, "after..before the fix", "--fail-on", "worse") == 0
     assert capsys.readouterr().err == ""
     assert compare(labelled, "13.30.00", "13.30.10", "--fail-on", "worse") == 0
-    assert "too few runs to say" in capsys.readouterr().err
+    assert "too few runs to check every metric" in capsys.readouterr().err
     assert compare(labelled, "before the fix..after", "--fail-on", "better") == 2
 
 

@@ -113,11 +113,11 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     verified = Verification(acknowledged=1742, checked=1742, by_probe=7)
     outcome = result_samples.outcome(writes_ok=1735)
     table = results_table([result_samples.result(outcome=outcome, verification=verified)])
-    assert "the acknowledged writes include 7 of the probe" in table
+    assert "the acknowledged writes include 7 probe writes" in table
     assert "warm-up" not in table
     outcome = result_samples.outcome(writes_ok=1700)
     table = results_table([result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)])
-    assert "7 of the probe and 35 of the warm-up" in table
+    assert "7 probe writes and 35 warm-up writes" in table
 
 
 def test_a_stall_without_an_election_is_none():

@@ -94,7 +94,7 @@ async def test_the_end_waits_as_long_as_was_asked_for_unless_the_program_is_to_e
             await run_series(session, ["write-1u"])
             waits = asyncio.create_task(session.read_late())
             await recorded.until(
-                lambda: any("late effects of refused writes" in event.detail for event in recorded.of(PhaseChanged))
+                lambda: any("late effects of rejected writes" in event.detail for event in recorded.of(PhaseChanged))
             )
             assert not waits.done()
             for place, value in rule.refused:
