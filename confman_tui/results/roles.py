@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import deque
 from copy import copy
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState
 from confman_tui.results.track import Track
@@ -41,6 +41,8 @@ class Roles:
         """By term, the last node that was seen to lead it."""
         self._changes: deque[LeaderChange] = deque(maxlen=MOST_KEPT)
         self._led: tuple[str, int | None] | None = None
+        self._term_lags = False
+        """Whether the latest leader was reported with its predecessor's term."""
 
     def copy(self) -> Roles:
         """An independent copy."""
@@ -61,9 +63,23 @@ class Roles:
                 self.leader.set(at, None)
             case Fact(FactKind.LEADER_SERVING, at, str(node)):
                 self.leader.set(at, node)
-                if self._led not in (None, (node, news.term)):
-                    self._changes.append(LeaderChange(at, node, news.term))
-                self._leads(node, news.term)
+                self._serves(LeaderChange(at, node, news.term))
+
+    def _serves(self, change: LeaderChange) -> None:
+        """After a leadership transfer, etcd reports the new leader with the old term until it has applied an entry of
+        the new one. That is one change, and the old term keeps its leader."""
+        before, now = self._led, (change.node, change.term)
+        if before == now:
+            return
+        if before is not None:
+            if self._term_lags and before[0] == change.node:
+                change = replace(change, at=self._changes.pop().at)
+            self._changes.append(change)
+        self._term_lags = before is not None and change.term is not None and before[1] == change.term
+        if self._term_lags:
+            self._led = now
+        else:
+            self._leads(*now)
 
     def _view(self, view: ClusterView) -> None:
         since = view.leader_since
