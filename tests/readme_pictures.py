@@ -1,8 +1,8 @@
-"""Takes the README's pictures anew: the real program on a pseudo-terminal of 120×40, on the demo cluster.
+"""Renews the manual's screenshots: the real program on a pseudo-terminal of 120×40, on the demo cluster.
 
 ``python -m tests.readme_pictures [FOLDER]``, from the repository's folder, takes about three minutes; without a folder
 they go to ``.github``. Look at them before you commit them. Nothing is drawn by hand: keys are pressed, and the
-program's own picture key saves what is on its screen.
+program's own screenshot key saves what is on its screen.
 """
 
 from __future__ import annotations
@@ -14,12 +14,10 @@ import time
 from pathlib import Path
 
 from tests.support.program import run
-from tests.support.running_timeline import seconds_of
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import wait_for
 
 DEMO = ["--demo", "--demo-ports", "16100,16200,16300", "--rounds", "3"]
-RUN = "small-write-10u"
 PICTURE_KEY = "\x1bOQ"
 """F2, as a terminal sends it."""
 ESCAPE = "\x1b"
@@ -35,29 +33,6 @@ def picture(screen: TerminalProgram, target: Path) -> None:
     wait_for(lambda: saved.read_text().rstrip().endswith("</svg>"), "the whole picture")
     target.write_text(saved.read_text(), encoding="utf-8")
     print(target)
-
-
-def leaders(results: Path) -> set[str]:
-    """All nodes that led in a second of the run so far."""
-    return {row["leader"] for row in seconds_of(results, RUN)} - {""}
-
-
-def no_quorum(screen: TerminalProgram, target: Path) -> None:
-    """Ten users write; the leader is killed, and then its successor: one node of three is left."""
-    results = screen.home / "results"
-    screen.wait_idle()
-    screen.press("2")
-    wait_for(lambda: len(seconds_of(results, RUN)) >= 8, "eight seconds of load")
-    screen.press("k")
-    wait_for(lambda: len(leaders(results)) == 2, "a second leader")
-    killed_after = len(seconds_of(results, RUN)) + 8
-    wait_for(lambda: len(seconds_of(results, RUN)) >= killed_after, "eight seconds with it")
-    screen.press("k")
-    screen.wait_shows("majority")  # it asks before it takes the majority away
-    screen.press("y")
-    wait_for(lambda: len(seconds_of(results, RUN)) >= killed_after + 8, "eight seconds without a quorum")
-    screen.press("+")  # to what happened
-    picture(screen, target)
 
 
 def drill(screen: TerminalProgram, target: Path) -> None:
@@ -120,15 +95,14 @@ def main() -> None:
             screen.wait_end()
         finally:
             screen.end()
-    for name, take, more in (("no-quorum", no_quorum, ["--duration", "60"]), ("drill", drill, [])):
-        with tempfile.TemporaryDirectory() as home:
-            screen = TerminalProgram([*DEMO, *more], Path(home))
-            try:
-                take(screen, folder / f"{name}.svg")
-                screen.press("qq")
-                screen.wait_end()
-            finally:
-                screen.end()
+    with tempfile.TemporaryDirectory() as home:
+        screen = TerminalProgram(DEMO, Path(home))
+        try:
+            drill(screen, folder / "drill.svg")
+            screen.press("qq")
+            screen.wait_end()
+        finally:
+            screen.end()
 
 
 if __name__ == "__main__":
