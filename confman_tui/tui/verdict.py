@@ -17,9 +17,9 @@ _MORE = re.compile(r" \(.*\)| of [\d,]+ (acknowledged writes|requests)|; .*")
 """What a narrow line leaves out of a figure."""
 _LAST_TO_GO = (
     "linearizable",
-    "restarted",
     "sustain",
     "lost",
+    "restarted",
     "req/s",
     "p99",
     "client stall",
@@ -47,7 +47,9 @@ def parts(ended: ScenarioResult | DrillEnded | Series, name: str, look: Look) ->
     verdict = verdict_of(ended)
     head = " ".join(filter(None, (mark(verdict), clean(name), opening(verdict))))
     hit = not isinstance(ended, Series) and ended.stall is not None and ended.stall.users > 0
-    found = [Part(head, style(verdict, look), 0)]
+    # a warning's reason gives way before write downtime and client stall do; a failure's reason never does
+    short = f"{mark(verdict)} {clean(name)} passed (warnings)" if hit and verdict.state is State.MARKED else ""
+    found = [Part(head, style(verdict, look), 0, short, _LAST_TO_GO.index("lost") + 2)]
     for words in map(clean, figures_of(ended)):
         rank = next((at for at, word in enumerate(_LAST_TO_GO, 1) if word in words), len(_LAST_TO_GO) + 1)
         if hit and ("client stall" in words or "write downtime" in words):

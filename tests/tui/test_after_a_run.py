@@ -17,8 +17,11 @@ from confman_tui.session.events import (
     ScenarioEnded,
     ScenarioStarted,
 )
+from confman_tui.tui import verdict
 from confman_tui.tui.charts.axis import TimeWindow
+from confman_tui.tui.colours import Look
 from confman_tui.tui.run_screen import finish
+from confman_tui.tui.text import line
 from tests.support import screen_story
 from tests.support.fake_session import FakeSession
 from tests.support.screen import TestClock, make_app, open_screen
@@ -219,3 +222,12 @@ def test_leaving_names_the_data_that_could_not_be_removed(farewell):
 
 def test_leaving_when_nothing_ran_says_nothing(farewell):
     assert farewell(ran=False) == ""
+
+
+def test_at_80_columns_a_warning_leaves_room_for_downtime_and_stall():
+    election = screen_story.election(Fault(FaultKind.KILL, screen_story.NODES[0], START + 50.3), START)
+    made = screen_story.result("write-10u", 10, START + 46, END)
+    outcome = replace(made.outcome, client_stall_s=23.39, stalled_users=10, stopped_early=True)
+    made = replace(made, outcome=outcome, elections=(election,), outages=outages_by_elections((election,)))
+    said = line(78, verdict.parts(made, made.name, Look(True)), gap=" · ").plain
+    assert said.strip() == "■ write-10u passed (warnings) · 1.62 s write downtime · client stall 23.39 s"

@@ -21,6 +21,8 @@ from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import wrap
 
 _METRICS = (
+    ("write downtime", "the cluster accepted no write: from one acknowledged write to the next"),
+    ("client stall", "the longest that one user went without a success, think time excluded"),
     ("writes succeed", "acknowledged writes of the run; between runs, of a probe that writes once a second"),
     ("healthy, degraded", "degraded: a member is down or over a limit; unavailable: no write can succeed"),
     ("ping", "latency of a node's health check; the bars show the last minute"),
@@ -39,8 +41,6 @@ _METRICS = (
     ("knee", "where more users stop adding throughput, or larger payloads start to cost it"),
     ("± 95 %", "half the confidence interval of the mean over repeated runs"),
     ("within the noise", "a difference no larger than the spread of repeated runs explains"),
-    ("write downtime", "the cluster accepted no write: from one acknowledged write to the next"),
-    ("client stall", "the longest that one user went without a success, think time excluded"),
     ("reads", "▁ fresh, ▓ stale (an overwritten value, with its age), also in its node's lane, × no node answers"),
     ("thresholds", "✔ passed, ✖ failed or unknown, … not yet, with the present value (--threshold)"),
     ("load generator", "▲ when this program, not the cluster, limits throughput; the run gets a warning"),
@@ -104,6 +104,9 @@ class HelpDialog(Dialog[None]):
 
     def _meanings(self, width: int) -> list[Content]:
         columns = _Columns(self.look, width, MEANING_INDENT if width >= 56 else 16)
+        columns.heading("Metrics")
+        for name, words in _METRICS:
+            columns.entry(name, words, self.look.strong)
         if "zoom_in" in self._table.by_id:
             columns.heading("In the panes")
             for keys, words in _PANE_KEYS:
@@ -111,9 +114,6 @@ class HelpDialog(Dialog[None]):
         columns.heading("Nodes")
         for state, words in STATE_HELP.items():
             columns.entry(f"{STATE_GLYPHS[state]} {STATE_WORDS[state]}", words, self.look.state(state))
-        columns.heading("Metrics")
-        for name, words in _METRICS:
-            columns.entry(name, words, self.look.strong)
         return columns.lines
 
 
