@@ -197,7 +197,8 @@ class FaultInjector:
         view = self.log.view
         if node not in view.membership.endpoints:
             if view.membership.member(node) is not None:
-                raise FaultRefusedError(f"{node} is not in --nodes: add it, or use --discover")
+                who = f"the leader, {node}," if node == view.leader else node
+                raise FaultRefusedError(f"{who} is not in --nodes: add it, or use --discover")
             known = ", ".join(view.membership.endpoints)
             raise FaultRefusedError(f"{node} is not one of this cluster's nodes ({known})")
         if why := self.means.why_not(kind):

@@ -20,7 +20,7 @@ class GuardedCluster(EtcdCluster):
     """Its clients need a certificate of this authority, and a name."""
 
     def __init__(self, authority):
-        super().__init__(election_timeout_ms=(300, 600))
+        super().__init__()
         self._authority = authority
         self.certificate = authority.issue()
 

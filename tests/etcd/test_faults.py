@@ -60,7 +60,7 @@ def test_a_fault_that_was_not_injected_is_inconclusive(scheduled):
 
 def test_a_graceful_kill_and_an_early_return_are_warnings(service, scheduled):
     supervised = f"sh -c '{service} stop {{member}}; sleep 0.5; {service} start {{member}}'"
-    row = scheduled("kill leader @1s", 6, 0, supervised, "false {member}", wait="30")
+    row = scheduled("kill leader @1s", 10, 0, supervised, "false {member}", wait="30")
     (finding,) = [one for one in row["findings"] if one["check"] == "faults"]
     assert (row["state"], row["elections"][0]["transfer"]) == ("marked", True)
     assert "behaved like a graceful stop" in finding["summary"]
@@ -107,6 +107,7 @@ def test_faults_that_could_hit_the_wrong_node_or_the_quorum_are_refused_before_a
     schedule = ["--headless", "--scenario", "write-1u", "--faults", "kill follower @1s"]
     same_host = ["--nodes", cluster.urls[0], "--discover", "--kill-cmd", "true {host}"]
     for flags, words in (
+        (["drill", "--nodes", ",".join(one.url for one in cluster.followers())], "the leader, n"),
         (["drill", *same_host], "the same for several nodes: true 127.0.0.1"),
         ([*schedule, *same_host], "the same for several nodes: true 127.0.0.1"),
         ([*schedule[:-1], "pause node:1 @1s for 1s", "--nodes", ",".join(cluster.urls[:2])], "only 2 of 3 voters"),

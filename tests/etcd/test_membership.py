@@ -119,7 +119,7 @@ def test_a_learner_gets_no_load(tmp_path):
 def test_the_only_given_member_is_replaced_during_a_run(tmp_path):
     with etcd_members(3) as cluster:
         old = cluster.followers()[0]
-        flags = ["--scenario", "write-10u", "--duration", "15s", "--nodes", old.url, "--discover"]
+        flags = ["--scenario", "write-10u", "--duration", "25s", "--nodes", old.url, "--discover"]
         with started([*BENCH, *flags, "--report", "html"], tmp_path) as program:
             program.wait_said("write-10u")
             new = cluster.add_learner()

@@ -25,7 +25,7 @@ from tests.support.streams import findings, running, workload
 from tests.support.waiting import until, wait_for
 
 pytestmark = pytest.mark.etcd
-DEMO = ["--demo", "--system", "etcd", "--demo-election-timeout", "300-600"]
+DEMO = ["--demo", "--system", "etcd"]
 
 
 class Etcd(EtcdCluster):
