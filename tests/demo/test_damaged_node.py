@@ -59,7 +59,7 @@ def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(tm
     assert f"remove the folder {damaged}" in line
     assert "exited unexpectedly" in line
     assert "read-1u" in ended.stdout, ended.stderr
-    assert "on a majority (--demo-fsync)" in " ".join(ended.stdout.split())
+    assert "demo cluster with fsync" in " ".join(ended.stdout.split())
     assert "3 demo nodes, with fsync" in ended.stderr
     with DemoCluster(ports="auto", election_timeout_ms=FAST, data_dir=folder) as cluster:
         assert cluster.wait_ready(DEADLINE_S), "a majority is ready"

@@ -144,7 +144,7 @@ def test_another_number_of_users_has_files_and_a_row_of_its_own(tmp_path):
     assert json.loads((results / "small-read-10u_summary.json").read_text())["users"] == 10
     summary = json.loads((results / "small-read-50u_summary.json").read_text())
     assert (summary["name"], summary["scenario"], summary["users"]) == ("read-50u", "read-10u", 50)
-    assert "read-50u: read-10u with 50 users" in more.stdout
+    assert "\nread-50u " in more.stdout
     shown = run(["--results-only"], tmp_path).stdout
     starts = [line.split()[0] for line in shown.splitlines() if line.startswith("read-") and ":" not in line]
     assert starts == ["read-10u", "read-50u"]

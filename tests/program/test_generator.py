@@ -65,7 +65,9 @@ def test_a_saturated_generator_is_exit_6_where_that_is_wanted(node, tmp_path):
     assert "read-100u: generator-bound for" in ended.stdout
     marks = [row["marks"] for row in rows]
     assert marks[0] == marks[1] == ""
-    assert sum("generator-bound: " in mark and "the load's" in mark for mark in marks) == 1
+    assert (
+        sum("generator-bound: " in mark and ("load thread" in mark or "event-loop lag" in mark) for mark in marks) == 1
+    )
     use = document["generator"]
     assert use["engine_cpu"]["mean"] <= use["engine_cpu"]["max"]
     assert 0 < use["machine_cpu"]["mean"] <= 1

@@ -143,7 +143,7 @@ def test_writes_on_one_of_three_nodes_are_exit_11_while_the_others_cannot_be_rea
     table = " ".join(ended.stdout.split())
     assert "durability inconclusive: " in table
     assert "read back from 1 of 3 nodes" in " ".join(table.split())
-    assert "1 of 3 nodes were read, which is no majority" in ended.stderr
+    assert "1 of 3 nodes were read, which is not a majority" in ended.stderr
 
 
 def test_without_verification_nothing_is_claimed(tmp_path):

@@ -71,7 +71,7 @@ class Phase:
             screen.start_writing()
         if self.name == "election":
             screen.press("k")
-            screen.wait_shows("Only 1 of 2 nodes would be left")
+            screen.wait_shows("No write will succeed until a node is back")
             screen.press("y")
             screen.wait_shows("no leader")
         elif self.name == "verifying":

@@ -217,7 +217,7 @@ def test_the_second_ends_the_screen(output, cluster, tmp_path):
             screen.stop_output()
         screen.process.send_signal(signal.SIGTERM)
         if output == "taken":
-            screen.wait_shows("leaving")
+            screen.wait_shows("quitting")
         wait_for(lambda: _ended_by(screen.process, signal.SIGHUP), "its end")
         assert screen.process.returncode == EXIT_INTERRUPTED
         if output == "taken":

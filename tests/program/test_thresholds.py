@@ -43,7 +43,7 @@ async def test_abort_ends_a_run_and_its_repeats_but_no_other_scenario(node, tmp_
     assert [one.state for one in aborted.thresholds] == [ThresholdState.BROKEN, ThresholdState.HELD]
     assert aborted.thresholds[0].aborted
     assert aborted.outcome.stopped_early
-    assert aborted.note.startswith(f"stopped early; threshold write-1u: {ABORT} is broken: ")
+    assert aborted.note.startswith(f"stopped early; threshold write-1u: {ABORT} failed: ")
     assert aborted.repeats == ()
     assert [one.state for one in other.thresholds] == [ThresholdState.HELD]
     assert len(other.repeats) == 2

@@ -3,10 +3,10 @@
 import asyncio
 import contextlib
 from contextlib import asynccontextmanager
-from dataclasses import replace
 from random import Random
 
 import pytest
+from msgspec.structs import replace
 
 from confman_tui.checks.reads.judgement import Promise, judge
 from confman_tui.checks.recorder import HistoryRecorder
