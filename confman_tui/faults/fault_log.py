@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from confman_tui.cluster.attribution import SLACK_S
 from confman_tui.cluster.elections import Fault
-from confman_tui.cluster.states import ClusterView, Poll
+from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState, Poll
 from confman_tui.faults.lifecycle import Change, FaultCycle, Limits
 from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, LINKS, ONE_WAY, UNDONE_BY, WORSE_LINKS, FaultKind
 
@@ -15,6 +15,7 @@ BY_OTHERS = "someone else"
 """`Fault.by` of an early return: a supervisor such as systemd, or an operator."""
 _RETURN_DISTURBS_S = 5.0
 """For this long, a node that came back may start an election with its higher term."""
+_DOWN_AFTER_S = 2.0
 _DEAF = (FaultKind.ISOLATE, FaultKind.DEAFEN)
 
 
@@ -94,6 +95,16 @@ class FaultLog:
     def unconfirmed(self) -> list[FaultCycle]:
         """The kills and stops whose command succeeded without a visible effect so far: the process may yet end."""
         return [cycle for cycle in self._watched if cycle.problem and cycle.watched(self.view.at)]
+
+    def down(self) -> list[str]:
+        """The nodes that are down without an open fault of ours. One late poll is not enough for that."""
+        view = self.view
+        return [
+            node.node
+            for node in view.present
+            if node.state in NO_ANSWER_STATES and not self.open(node.node)
+            if node.state is NodeState.REFUSED or view.at - (node.since or view.at) >= _DOWN_AFTER_S
+        ]
 
     def member_name(self, node: str) -> str:
         """A node's name in the cluster's member list; empty if it is not in there."""

@@ -24,6 +24,7 @@ def faults_finding(
     elections: Sequence[Election],
     remedy: Remedy,
     ended: float = inf,
+    down: Sequence[str] = (),
 ) -> Finding | None:
     """Whether every fault happened and every node came back; None for a run without faults.
 
@@ -32,6 +33,7 @@ def faults_finding(
         skipped: a sentence for each fault that was due and never requested.
         elections: the run's elections.
         ended: when its load ended.
+        down: see `FaultLog.down`.
     """
     if not cycles and not skipped:
         return None
@@ -41,11 +43,14 @@ def faults_finding(
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.pending}.values()
     # A missing node comes first: it is usually why later faults were skipped.
     problems = [(Status.FAILED, NOT_BACK, left_down_text(one, remedy)) for one in left if failed_to_return(one)]
+    returned = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
+    problems += [(Status.FAILED, NOT_BACK, _relapse_text(returned[node], remedy)) for node in down if node in returned]
     missed = [*(no_effect_text(cycle) for cycle in cycles if cycle.effect_at is None), *skipped]
     late = [cycle for cycle in cycles if cycle.fault.at < ended < cycle.observed.at]
     missed += [f"{cycle.node} was {DONE[cycle.fault.kind]} only after the load had ended" for cycle in late]
     problems += [(Status.INCONCLUSIVE, NOT_INJECTED, text) for text in missed]
     problems += [(Status.WARNING, brief, text) for brief, text in _warnings(cycles, elections)]
+    problems += [(Status.WARNING, "node left down", f"{node} is down") for node in down if node not in returned]
     for cycle in left:
         if not failed_to_return(cycle):
             # Whoever pressed the key knows that the node is down.
@@ -95,6 +100,11 @@ def left_down_text(cycle: FaultCycle, remedy: Remedy) -> str:
         state = "was not yet seen to recover"
     advice = remedy(cycle) if cycle.standing else ""
     return f"{cycle.node} {state}" + (f" ({advice})" if advice else "")
+
+
+def _relapse_text(cycle: FaultCycle, remedy: Remedy) -> str:
+    advice = remedy(cycle) if cycle.fault.kind in ENDS_PROCESS else ""
+    return f"{cycle.node} came back, but is down again" + (f" ({advice})" if advice else "")
 
 
 def no_effect_text(cycle: FaultCycle) -> str:

@@ -38,6 +38,12 @@ def test_a_client_agent_is_enough(single, tmp_path):
     assert "is a client agent, not a server" in run_through(single.clients[0], single, tmp_path)
 
 
+def test_a_client_agent_beside_its_server_is_not_counted_as_a_copy(single, tmp_path):
+    done = run([*BENCH, "--nodes", f"{single.clients[0].url},{single.urls[0]}"], tmp_path)
+    verification = json.loads(done.stdout)["scenarios"][0]["verification"]
+    assert (verification["passed"], verification["nodes_read"], verification["nodes"]) == (True, 1, 1)
+
+
 @pytest.mark.parametrize("kind", ["servers", "clients"])
 def test_agents_of_different_clusters_are_refused(consul, single, tmp_path, kind):
     done = run([*BENCH, "--nodes", f"{consul.urls[0]},{getattr(single, kind)[0].url}"], tmp_path)

@@ -48,10 +48,11 @@ class RunFaults:
 
     def finding(self, elections: Sequence[Election]) -> Finding | None:
         """Whether each fault happened and each node came back; None without faults."""
-        cycles = self._injector.log.cycles[self._first_cycle :]
+        log = self._injector.log
+        cycles = log.cycles[self._first_cycle :]
         for cycle in cycles:
             cycle.in_verdict = failed_to_return(cycle)
-        return faults_finding(cycles, self.skipped, elections, self._injector.remedy, self.ended)
+        return faults_finding(cycles, self.skipped, elections, self._injector.remedy, self.ended, log.down())
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
         """All requests in order; ``began``: when the run's first users started, if that was not noted."""

@@ -189,3 +189,12 @@ def test_a_kill_that_may_still_strike_counts_against_the_quorum():
     finding, _ = conducted("kill node:2 @1s for 2s; pause node:3 @7s for 6s", host)
     assert (host.most_down, host.down, finding.exit_code) == (1, {}, 11)
     assert ":6200 is possibly still being killed" in finding.summary
+
+
+@pytest.mark.parametrize(("node", "code", "words"), [(B, 4, "is down again (to restart it"), (C, 0, f"{C} is down")])
+def test_a_node_that_crashes_after_the_recovery_is_named(node, code, words):
+    host = commanded()
+    host.due.append((1010.0, lambda: host.apply(FaultKind.KILL, node)))
+    finding, _ = conducted("kill node:2 @1s for 1s", host)
+    assert finding.reason.code == code
+    assert words in finding.summary
