@@ -119,6 +119,8 @@ class _Rounds:
         self._host = host
         self._log = host.tracker.log
         self._plan = plan
+        self._counted_until: float | None = None
+        """Outages that had ended by then are in a round of the rolling restart, or came before it."""
 
     async def run(self, number: int) -> DrillRound:
         """Run one round."""
@@ -251,7 +253,10 @@ class _Rounds:
             votes_s = max(return_s, cycle.recovered_at - cycle.ended_at) if cycle.was_voter else None
             result = replace(result, return_s=return_s, votes_s=votes_s)
         if self._plan.members and resumed:
-            windows = [window for window in host.writes.windows if (window.end or 0.0) > cycle.fault.at]
+            # An outage between two rounds counts for the later one, so that the total misses none.
+            since = self._counted_until or cycle.fault.at
+            windows = [window for window in host.writes.windows if (window.end or 0.0) > since]
+            self._counted_until = max([since, *(window.end or 0.0 for window in windows)])
             downtime_s = sum((window.seconds or 0.0 for window in windows), 0.0)
             result = replace(result, downtime=(downtime_s, sum((one.uncertainty_s for one in windows), 0.0)))
         return result

@@ -304,6 +304,22 @@ async def test_a_rolling_restart_takes_one_member_at_a_time_and_the_leader_last(
     assert ended.verdict.startswith("3 of 3 members restarted")
 
 
+async def test_downtime_between_the_rounds_of_a_rolling_restart_counts():
+    host = await warmed(SimulatedHost(outage_s=1.0))
+
+    def lose_leader_after_the_first(round_):
+        if round_.number == 1:
+            host.leader = None
+            host.due.append((host.clock + 4.0, host._elect))
+            while host.view.leader is not None:
+                host._step()
+
+    host.round_ended = lose_leader_after_the_first
+    ended = await run_rounds(host, replace(ROLLING, max_unavailable_s=2.0))
+    assert downtimes(ended.rounds) == pytest.approx([0, 4.0, 1.0], abs=0.1)
+    assert exit_code_of(ended.reasons) == 4
+
+
 @pytest.mark.parametrize("trouble", ["down", "not ready", "stale"])
 async def test_a_rolling_restart_halts_when_a_member_does_not_return(trouble):
     host = await warmed(SimulatedHost())
