@@ -461,4 +461,5 @@ class Series:
     def title(self) -> str:
         """``write-10u against users``."""
         names = ", ".join(self.scenarios)
-        return f"capacity of {names}" if self.capacity is not None else f"{names} against {self.kind}"
+        varied = "key count" if self.kind is SeriesKind.ENTRIES else self.kind
+        return f"capacity of {names}" if self.capacity is not None else f"{names} against {varied}"
