@@ -159,7 +159,7 @@ def line_of(event: Event, name: Name, known: Collection[float], now: float) -> E
 def _finding(scenario: str, finding: Finding, now: float) -> EventLine:
     level = {Status.PASSED: Level.INFO, Status.FAILED: Level.ERROR}.get(finding.status, Level.WARNING)
     topic = Topic.PROBLEMS if finding.reason else Topic.RUNS
-    return EventLine(now, STATUS_GLYPHS[finding.status], finding_line(finding, scenario), topic, level)
+    return EventLine(now, STATUS_GLYPHS[finding.status], f"{scenario}: {finding_line(finding)}", topic, level)
 
 
 def _run_line(event: Event, name: Name, now: float) -> EventLine | None:

@@ -204,6 +204,14 @@ def with_thresholds(made: Plan) -> Plan:
     return replace(made, last_event=0, thresholds=1) if made.last_event else made
 
 
+def with_readable_graphs(made: Plan, lost: int) -> Plan:
+    """The plan in which the table scrolls rather than the graphs get too flat. ``lost``: rows of the graphs that show
+    something else."""
+    spare = made.table - (TABLE_ROWS + 4) if made.log_beside else 0
+    moved = max(0, min(spare, GOOD_GRAPH - 1 + lost - made.graphs))
+    return replace(made, graphs=made.graphs + moved, table=made.table - moved, log=made.log - moved)
+
+
 def _cards(width: int, height: int, nodes: int) -> tuple[CardStyle, int, int]:
     """Style, columns and rows of one card."""
     columns = _balanced(nodes, width // CARD_WIDTH)

@@ -71,22 +71,22 @@ def line(event, *known):
         (LeftoversFound(("bench-small-000",)), "leftovers of an earlier run: 1 namespace"),
         (
             VerificationEnded("drill", VERIFIED),
-            "durability of drill passed: 0 lost (640 acknowledged, 50 rejected, 690 read back)",
+            "drill: durability passed: 0 lost (640 acknowledged, 50 rejected, 690 read back)",
         ),
         (
             VerificationEnded("drill", replace(VERIFIED, nodes_read=2, nodes=3)),
-            "durability of drill passed: 0 lost (640 acknowledged, 50 rejected, 690 read back from 2 of 3 nodes)",
+            "drill: durability passed: 0 lost (640 acknowledged, 50 rejected, 690 read back from 2 of 3 nodes)",
         ),
         (
             VerificationEnded("drill", replace(VERIFIED, nodes_read=3, nodes=3, diverged=2)),
-            "durability of drill failed: 2 acknowledged writes different on a node for good "
+            "drill: durability failed: 2 acknowledged writes different on a node for good "
             "(640 acknowledged, 50 rejected, 690 read back from 3 of 3 nodes)",
         ),
         (
             LateWritesFound("drill", 1.0, (BrokenKey("n/a", Breach.LATE_PHANTOM), BrokenKey("n/b", Breach.PHANTOM))),
             "drill: 2 refused writes are present, applied late: n/a and 1 more",
         ),
-        (VerificationEnded("drill", Verification()), "durability of drill warning: no acknowledged write to check"),
+        (VerificationEnded("drill", Verification()), "drill: durability warning: no acknowledged write to check"),
     ],
 )
 def test_the_words_of_an_event(event, text):
@@ -161,11 +161,11 @@ def test_a_verification_names_the_nodes_that_it_leaves_out():
     note = "checked without :6300 (not ready for 30 s)"
     verified = replace(VERIFIED, note=note, without=(UnreadNode(NODES[2], "not ready for 30 s"),))
     said = line(VerificationEnded("drill", verified))
-    assert said.text == f"durability of drill warning: 0 lost (640 acknowledged, 50 rejected, 690 read back); {note}"
+    assert said.text == f"drill: durability warning: 0 lost (640 acknowledged, 50 rejected, 690 read back); {note}"
     assert said.level is Level.WARNING
     lost = line(VerificationEnded("drill", replace(verified, lost=3)))
     counts = "640 acknowledged, 50 rejected, 690 read back"
-    assert lost.text == f"durability of drill failed: 3 acknowledged writes lost ({counts}); {note}"
+    assert lost.text == f"drill: durability failed: 3 acknowledged writes lost ({counts}); {note}"
     assert lost.topic is Topic.PROBLEMS
 
 

@@ -4,7 +4,17 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.tui.layout import LEAST_GRAPH, LEAST_HEIGHT, LEAST_WIDTH, CardStyle, plan, with_thresholds
+from confman_tui.tui.layout import (
+    LEAST_GRAPH,
+    LEAST_HEIGHT,
+    LEAST_WIDTH,
+    CardStyle,
+    plan,
+    with_metrics,
+    with_readable_graphs,
+    with_reads,
+    with_thresholds,
+)
 
 
 @given(st.integers(20, 300), st.integers(6, 120), st.integers(1, 9), st.integers(1, 12))
@@ -62,3 +72,11 @@ def test_the_sketch_of_80_columns():
     assert (made.card_style, made.cards) == (CardStyle.LINE, 3)
     assert (made.graph_count, made.table, made.running, made.last_event) == (1, 0, 2, 1)
     assert made.total == 24
+
+
+def test_the_table_scrolls_before_the_graphs_get_flat():
+    crowded = with_metrics(with_reads(plan(120, 40, 3, 10)), 120)
+    made = with_readable_graphs(crowded, lost=1)
+    assert (crowded.graphs, made.graphs) == (11, 13)
+    assert made.total == crowded.total
+    assert with_readable_graphs(plan(200, 60, 3, 10), lost=1) == plan(200, 60, 3, 10)

@@ -146,7 +146,7 @@ def test_a_run_with_other_users_ends_in_the_row_of_its_scenario():
 def test_nothing_judged_is_never_shown_as_a_pass():
     state = played(until=29)
     apply(state, VerificationEnded("read-1u", Verification(note="no acknowledged write")), T + 30)
-    assert state.log.lines[-1].text == "durability of read-1u warning: no acknowledged write"
+    assert state.log.lines[-1].text == "read-1u: durability warning: no acknowledged write"
     assert state.exit_code == EXIT_OK
 
 

@@ -38,14 +38,13 @@ def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int
 
 def keep_apart(marks: list[Mark], columns: int, span: float) -> None:
     """Shorten or drop labels that would overlap the next label or its line. The last ones, which are the newest,
-    win."""
+    win. A label moves to the left of its line only as a last resort, since it may then seem to name the line before."""
     free = columns + 1
     for mark in reversed(marks):
-        short = mark.label.replace("term ", "T")
-        for label in (mark.label, short, short.rpartition(" ")[2], ""):
-            mark.label = label
-            start = label_start(mark, span, columns)
-            if not label or start + len(label) < free:
-                break
         line = math.floor(mark.x * columns / span + 1e-6)
+        term = mark.label.partition(" ▮")[0]
+        forms = (mark.label, term, term.replace("term ", "T"), mark.label.rpartition(" ")[2])
+        starts = {form: label_start(Mark(mark.x, form, mark.role, line=mark.line), span, columns) for form in forms}
+        fitting = [form for form, start in starts.items() if start + len(form) < free]
+        mark.label = next((form for form in fitting[:2] if starts[form] >= line), fitting[0] if fitting else "")
         free = min(free, line, label_start(mark, span, columns)) if mark.label else min(free, line)

@@ -18,7 +18,16 @@ from confman_tui.tui.charts.vitals import VITALS
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
-from confman_tui.tui.layout import Plan, plan, watch_plan, with_metrics, with_reads, with_table, with_thresholds
+from confman_tui.tui.layout import (
+    Plan,
+    plan,
+    watch_plan,
+    with_metrics,
+    with_readable_graphs,
+    with_reads,
+    with_table,
+    with_thresholds,
+)
 from confman_tui.tui.rows import Row
 from confman_tui.tui.scenario_menu import long_menu, short_menu
 from confman_tui.tui.state import UiState
@@ -220,6 +229,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             wanted = with_thresholds(wanted)
         if self._metrics and not self._watches:
             wanted = with_metrics(wanted, width)
+        wanted = with_readable_graphs(wanted, lost=self._run_is_over)
         if wanted == self.plan and not force and self._placed_width == width:
             return
         self.plan, self._placed_width = wanted, width

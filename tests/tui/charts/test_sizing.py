@@ -12,8 +12,10 @@ from confman_tui.results.graphs.of_series import series_graphs
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import DrillRound, Series, SeriesKind, SeriesPoint
 from confman_tui.tui.charts.drawing import draw
+from confman_tui.tui.charts.marks import keep_apart
 from confman_tui.tui.charts.palette import role_colors
 from confman_tui.tui.charts.sizing import spec_of
+from confman_tui.tui.charts.spec import Mark
 from tests.support import result_samples
 from tests.support.colour_vision import EYES, distance
 
@@ -79,3 +81,9 @@ def test_colour_blind_people_can_distinguish_the_two(dark):
     colors = role_colors(dark)
     for eye in EYES:
         assert distance(colors["before"], colors["after"], eye) >= 25
+
+
+def test_a_label_near_the_edge_is_shortened_rather_than_put_beside_the_line_before():
+    marks = [Mark(at, f"term {term} ▮1.28s", "term-0") for at, term in ((12.0, 2), (27.0, 3), (42.0, 4))]
+    keep_apart(marks, 52, 52.0)
+    assert [mark.label for mark in marks] == ["term 2 ▮1.28s", "term 3 ▮1.28s", "term 4"]
