@@ -289,7 +289,9 @@ class WriteStream:
         counts = bounds.proven and self.usual.is_exceeded_by(at - begin)
         if not counts and at - begin > LEAST_WINDOW_S and (lost := self.evidence.leader_lost(begin, at)) is not None:
             # However slow the cluster usually is, it accepts no write without a leader.
-            bounds = self._bounds.bounds(replace(beginning, latest=max(begin, lost)), at, begun, node, earlier)
+            bounds = self._bounds.bounds(
+                replace(beginning, latest=max(begin, lost), cold=False), at, begun, node, earlier
+            )
             counts = bounds.proven
         gap = Gap(begin, at, bounds, self._intended, counts)
         self.history.keep(gap)

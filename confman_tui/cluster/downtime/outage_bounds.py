@@ -49,8 +49,8 @@ class Beginning:
     """From then on at the latest, writes were impossible."""
     lost: float | None = None
     """Writes were still possible then, if later than ``start``."""
-    blind: float = 0.0
-    """How much earlier they may already have been impossible."""
+    cold: bool = False
+    """Whether it begins with the first attempt after an idle time, which may have had to connect first."""
     from_poll: bool = False
     """Whether it begins at a poll, because there was no earlier attempt."""
 
@@ -97,7 +97,7 @@ class OutageBounds:
         seen = self.evidence.last_leading(max(before, begin - edge), begin)
         if seen is not None:
             return Beginning(seen, begin + self.waits.longest_s, from_poll=True)
-        return Beginning(begin, begin, blind=edge)
+        return Beginning(begin, begin, cold=True)
 
     def bounds(self, beginning: Beginning, at: float, begun: float, node: str, attempt_before: float | None) -> Bounds:
         """The bounds of the period from ``beginning`` to ``at``.
@@ -114,8 +114,9 @@ class OutageBounds:
         slow = max(SLOW_S, SLOW_WAITS * self.waits.longest_s)
         possible = max(latest, denied or latest, at - slow if at - begun > slow else latest)
         longest, shortest = at - (beginning.lost or beginning.start) + 2 * CLIENT_S, possible - latest
-        uncertainty = (longest - shortest) / 2 + beginning.blind
+        uncertainty = (longest - shortest) / 2
         # The very first write has nothing to be compared with.
-        overdue = self.waits.longest_s > 0 and self.is_overdue(at - begun)
-        proven = shortest > CLIENT_S and (self.waits.known or denied is not None or overdue)
+        overdue = not self.waits.known and self.waits.longest_s > 0 and self.is_overdue(at - begun)
+        comparable = self.waits.known and not (beginning.cold and longest < FIRST_WRITES_S)
+        proven = shortest > CLIENT_S and (comparable or denied is not None or overdue)
         return Bounds((longest + shortest) / 2, uncertainty, beginning.from_poll, proven)

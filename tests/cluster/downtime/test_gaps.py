@@ -56,16 +56,12 @@ def brute_force(writes):
         limit = max(0.3, 3 * usual_gap([(ack, start) for ack, start, _ in done[:position]], starts))
         tries = [start for start in starts if (before is None or start > before) and start <= end]
         begin = before if before is not None else tries[0] if tries else begun
-        edge = 0.0
         if tries:
-            earlier = [start for start in starts if start < tries[0]]
-            if before is not None and earlier:
-                edge = tries[0] - earlier[-1]
             if before is not None and tries[0] - before > limit:
                 begin = tries[0]
             for early, late in pairwise(tries):
                 if late - early > max(IDLE_S, limit):
-                    begin, edge = late, late - early
+                    begin = late
         counted_from = begin
         waits = [ack - start for ack, start, _ in done[:position]][-32:]
         samples = []
@@ -74,7 +70,7 @@ def brute_force(writes):
                 samples.append((ack, ack - start))
         typical = median([wait for _, wait in samples[-15:]] or [0.0])
         wait = max([typical, *(one for one in waits if one <= max(0.5, 4 * typical))])
-        blind = 0.0
+        cold = False
         if begun < begin:
             begin = max(begun, before) if before is not None else begun
             latest = begin + wait
@@ -83,7 +79,7 @@ def brute_force(writes):
         elif begin == before:
             latest = (tries[0] if tries else begin) + wait
         else:
-            latest, blind = begin, edge
+            latest, cold = begin, True
         if end - begin <= limit:
             continue
         latest = min(latest, end)
@@ -94,14 +90,16 @@ def brute_force(writes):
         slow = max(0.1, 2 * wait)
         possible = max([latest, *denied, *([end - slow] if end - begun > slow else [])])
         longest, shortest = end - begin + 0.02, possible - latest
-        if shortest <= 0.01 or not (len(samples) >= 4 or denied or (wait and end - begun > wait + max(1.0, 2 * wait))):
+        overdue = wait and end - begun > wait + max(1.0, 2 * wait)
+        unusual = not (cold and longest < 1.0) if len(samples) >= 4 else overdue
+        if shortest <= 0.01 or not (unusual or denied):
             continue
         first_counted = tries[0] if tries and counted_from == before else counted_from
         intended = sum(
             1 for start in every_start if first_counted <= start <= end and (before is None or start > before)
         )
         longest_wait = max((w.ack - w.start for w in writes if w.ack is not None and w.start < end <= w.ack), default=0)
-        uncertainty, likely = (longest - shortest) / 2 + blind, (longest + shortest) / 2
+        uncertainty, likely = (longest - shortest) / 2, (longest + shortest) / 2
         windows.append(WriteWindow(begin, end, uncertainty, intended, longest_wait, likely))
     return windows
 
@@ -204,6 +202,14 @@ def test_the_order_of_reports_within_the_settling_time_does_not_matter(writes, r
     assert [(w.start, w.end, w.intended) for w in shuffled.windows if w.end] == [
         (w.start, w.end, w.intended) for w in straight if w.end
     ]
+
+
+@pytest.mark.parametrize(("waits_s", "outages"), [(0.6, 0), (3.0, 1)])
+def test_the_idle_time_before_a_run_is_neither_downtime_nor_uncertainty(waits_s, outages):
+    earlier = [Write(EPOCH + n * 0.05, EPOCH + n * 0.05 + 0.005) for n in range(40)]
+    windows = replay([*earlier, Write(EPOCH + 60, EPOCH + 60 + waits_s, "a")])[1]
+    assert len(windows) == outages
+    assert all(one.seconds - one.uncertainty_s > waits_s - 0.2 for one in windows)
 
 
 def seen_by(writes):
