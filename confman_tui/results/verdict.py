@@ -173,8 +173,8 @@ def of_trial(result: ScenarioResult) -> list[ExitReason]:
 def of_capacity(series: Series, found: Capacity) -> Iterator[ExitReason]:
     """The reasons of a capacity search itself."""
     yield from (ExitReason(EXIT_THRESHOLD, text, THRESHOLD_FAILED) for text in found.unmet)
-    if found.rps is None and not series.stopped_early:
-        measured = found.failing is not None and not found.generator_bound
+    if found.rps is None:
+        measured = found.failing is not None and not (found.generator_bound or series.stopped_early)
         yield ExitReason(EXIT_THRESHOLD if measured else EXIT_UNJUDGED, found.sentence, "no rate sustained")
     elif found.generator_bound:
         yield ExitReason(EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK, found.sentence, BOUND)

@@ -98,6 +98,7 @@ def _with_verdict(compared: MetricComparison, shift: Shift | None) -> MetricComp
         return compared
     # a change from zero can't be given as a share, so any change counts
     matters = change is None or abs(change) >= compared.metric.least
+    matters &= max(compared.old or 0.0, compared.new or 0.0) >= compared.metric.floor
     if not (shift.is_certain and together <= ERROR_RATE and matters):
         return replace(compared, verdict=Verdict.NO_DIFFERENCE)
     better = (shift.size > 0) == compared.metric.more_is_better

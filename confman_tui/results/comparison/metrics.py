@@ -68,7 +68,8 @@ ELECTIONS = tuple(
     )
     for name, words in _STEPS.items()
 )
-STALL = Metric("client_stall_s", "client stall", Unit.SECONDS, LEAST_OF_TAIL, weight=LESSER)
+STALL = Metric("client_stall_s", "client stall", Unit.SECONDS, LEAST_OF_TAIL, weight=LESSER, floor=0.3)
+"""A shorter stall is only the slowest request, which is compared as the maximum latency."""
 METRICS = (CAPACITY, THROUGHPUT, *OF_ALL, *OF_READS, *OF_WRITES, FAILED, *ELECTIONS, STALL)
 """All metrics in the order of display."""
 

@@ -54,6 +54,8 @@ class Metric:
     method: Method = Method.MANN_WHITNEY
     weight: float = 1.0
     """Weight in the test of all metrics together: important ones count more."""
+    floor: float = 0.0
+    """While both sides are below this, no change counts."""
 
     @property
     def is_relative(self) -> bool:
