@@ -313,7 +313,7 @@ def cluster(state: UiState, look: Look) -> list[Part]:
     if config is None:
         return []
     entry = clean(config.entry, 60)
-    parts = [Part(clean(config.system, 40), look.text, 2), Part(entry, look.text, 3, entry.removeprefix("http://"))]
+    parts = [Part(clean(config.system, 40), look.text, 2), Part(entry, look.text, 3, entry.removeprefix("http://"), 7)]
     if config.insecure:
         parts.append(Part("insecure: certificates not checked", look.alarm, 4, "insecure"))
     of_ours = "demo cluster, fsync" if config.fsync else "demo cluster"
@@ -321,10 +321,8 @@ def cluster(state: UiState, look: Look) -> list[Part]:
     parts.append(Part(of_ours, look.dim, 2, "demo", 7) if config.demo else Part(of_ours, look.dim, 7))
     if state.watched is not None:
         return parts
-    keys = f"{numbers.count(config.namespaces * config.keys_per_namespace)} keys"
-    parts.append(
-        Part(f"tier {config.tier}: {keys} × {numbers.size(config.payload_bytes)}", look.text, 6, f"tier: {keys}")
-    )
+    data = f"{numbers.count(config.namespaces * config.keys_per_namespace)} keys · {numbers.size(config.payload_bytes)}"
+    parts.append(Part(f"tier {config.tier}: {data}", look.text, 6, data, 7))
     changed = []
     if config.users is not None:
         changed.append("1 user" if config.users == 1 else f"{config.users} users")
