@@ -72,6 +72,14 @@ def test_saved_runs_of_0_2_0(tmp_path, said):
         assert "can't be read" not in said("report", run["id"], "--format", "markdown", *where)
 
 
+def test_a_history_of_0_3_0_is_checked_again_with_the_same_counts(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-4", tmp_path / "results")))
+    saved = json.loads(said("runs", "show", "latest", "--json", *where))["result"]["findings"]
+    again = {one["check"]: one["metrics"] for one in json.loads(said("check", "latest", "--json", *where))["findings"]}
+    assert set(again) == {"durability", "reads", "counters", "watches", "leases"}
+    assert again == {one["check"]: one["metrics"] for one in saved if one["check"] in again}
+
+
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
