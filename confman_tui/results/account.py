@@ -324,7 +324,7 @@ def outage_cause(outage: Outage, name: Name = short_node) -> str:
 
 def return_words(back: NodeReturn, name: Name = short_node) -> str:
     """``127.0.0.1:6100 back: responds after 0.02 s, …, caught up after 0.11 s; writes at 62 % for 1.4 s``."""
-    cost = cost_words(back) if back.over else "the run ended before it had recovered"
+    cost = cost_words(back) if back.over else "the run ended before the recovery was measured in full"
     return f"{name(back.node)} back: {'; '.join(filter(None, (steps_words(back), cost)))}"
 
 
