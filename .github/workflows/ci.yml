@@ -48,4 +48,4 @@ jobs:
           cache-dependency-path: pyproject.toml
       - run: python -m pip install -q -e '.[dev]'
       - run: confman-tui --version && confman-tui --help
-      - run: python -m pytest -q tests/test_imports.py tests/test_headless.py tests/settings tests/results tests/cluster/test_view.py tests/cluster/test_view_any.py tests/cluster/test_view_recorded.py tests/cluster/test_election_meter.py tests/cluster/writes/test_gaps.py tests/session/test_drill_rounds.py tests/tui/test_text.py tests/tui/charts/test_pictures.py
+      - run: python -m pytest -q tests/test_imports.py tests/test_headless.py tests/settings tests/results tests/cluster/test_view.py tests/cluster/test_view_any.py tests/cluster/test_view_recorded.py tests/cluster/test_election_meter.py tests/cluster/downtime/test_gaps.py tests/session/running/test_drill_rounds.py tests/tui/test_text.py tests/tui/charts/test_pictures.py

@@ -13,8 +13,11 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 from pathlib import Path
 from typing import Any
+
+import psutil
 
 from confman_tui.load.histogram import decode
 from confman_tui.settings.scenarios import Scenario, Target, by_name
@@ -226,6 +229,13 @@ def _latencies(histogram: str) -> list[float]:
     return [step.value_iterated_to / 1000 for step in recorded for _ in range(step.count_added_in_this_iter_step)]
 
 
+def _polls(pid: int) -> bool:
+    """Whether the program has started its polling process."""
+    with contextlib.suppress(psutil.Error):
+        return any("confman_tui.observer.process" in child.cmdline() for child in psutil.Process(pid).children())
+    return False
+
+
 def idle_shares(cluster: ClusterUnderTest, seconds: float, folder: Path, *more: str) -> dict[str, float]:
     """Shares of a core that the idle program with its screen uses: ``poller`` and ``all``."""
     environment = _kept_environment(cluster, folder)
@@ -233,7 +243,10 @@ def idle_shares(cluster: ClusterUnderTest, seconds: float, folder: Path, *more: 
         in_terminal(command_of(cluster, folder, *more), environment=environment) as (terminal, process),
         _observed(cluster, process.pid) as observed,
     ):
-        wait((folder / "results" / "small-key-registry.json").exists, terminal, process, 60, every_s=0.5)
+        if cluster.system == "confman":
+            wait((folder / "results" / "small-key-registry.json").exists, terminal, process, 60, every_s=0.5)
+        else:  # nothing is seeded before a scenario
+            wait(partial(_polls, process.pid), terminal, process, 60, every_s=0.5)
         read_for(terminal, process, 3.0)
         start = time.time()
         read_for(terminal, process, seconds)

@@ -244,7 +244,9 @@ def test_returns_and_nodes_without_reads_are_named_where_there_were_any():
     assert "write-10u: 127.0.0.1:6100 served no reads for 5.2 s while others did (by polls)" in lines
     assert "127.0.0.1:6200 served" not in lines
     early = result_samples.result(returns=(result_samples.node_return(over=False, dip_s=None),))
-    assert "caught up after 0.11 s; the run ended before the recovery was measured in full" in " ".join(results_table([early]).split())
+    assert "caught up after 0.11 s; the run ended before the recovery was measured in full" in " ".join(
+        results_table([early]).split()
+    )
 
 
 def test_redirects_that_led_away_are_named_with_their_target():
