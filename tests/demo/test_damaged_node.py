@@ -139,7 +139,7 @@ def test_a_node_that_died_by_itself_is_reported_and_revived():
         assert failed == ()
         assert [(fault.kind, fault.node) for fault in done] == [(FaultKind.RESUME, alive), (FaultKind.RESTART, dead)]
         wait_agreed(cluster)
-        assert len(cluster.pids) == 2
+        assert len(cluster.pids) == 3
         injector.cause(FaultKind.PAUSE, dead, keep_quorum=False)
         cluster.kill(dead)
         assert cluster.take_ended() == (), "that was this program"

@@ -33,7 +33,7 @@ def test_it_finds_a_known_capacity_and_saves_it(tmp_path, workers):
         form: run(["report", search["run_id"], "--format", form, "-o", "-"], tmp_path).stdout
         for form in ("html", "junit")
     }
-    assert "Latency against writes/s" in reports["html"]
+    assert "Latency by offered writes/s" in reports["html"]
     assert "sustains" in reports["junit"]
     assert "<failure" not in reports["junit"]
 
