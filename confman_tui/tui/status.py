@@ -322,7 +322,7 @@ def cluster(state: UiState, look: Look) -> list[Part]:
     if state.watched is not None:
         return parts
     data = f"{numbers.count(config.namespaces * config.keys_per_namespace)} keys · {numbers.size(config.payload_bytes)}"
-    parts.append(Part(f"tier {config.tier}: {data}", look.text, 6, data, 7))
+    parts.append(Part(f"tier {config.tier}: {data}", look.text, 5, data, 7))
     changed = []
     if config.users is not None:
         changed.append("1 user" if config.users == 1 else f"{config.users} users")
@@ -345,5 +345,5 @@ def cluster(state: UiState, look: Look) -> list[Part]:
     if config.routing:
         changed.append(f"routing {config.routing}")
     if changed:
-        parts.append(Part(f"next runs: {', '.join(changed)}", look.warn, 5))
+        parts.append(Part(f"next runs: {', '.join(changed)}", look.warn, 4))
     return parts
