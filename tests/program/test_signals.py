@@ -67,7 +67,8 @@ def test_the_first_ends_a_wait_and_the_second_the_program(cluster, tmp_path):
     started = StartedProgram(["--headless", "--nodes", cluster.nodes, *HOUR], tmp_path)
     try:
         started.wait_said("seeding:")
-        wait_for(lambda: cluster.trio.namespaces, "the first namespace")
+        # not the namespace that reserves the tier: with only that one, there is nothing to clean
+        wait_for(lambda: "bench-small-000" in cluster.trio.namespaces, "the first seeded namespace")
         cluster.stall(all_but_health, drips=True)
         wait_for(lambda: cluster.stalled, "a request unanswered")
         started.process.send_signal(signal.SIGTERM)
