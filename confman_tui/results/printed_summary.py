@@ -7,12 +7,13 @@ from pathlib import Path
 
 from confman_tui.core.errors import ExitReason
 from confman_tui.results.formatting import one_line, wrapped
-from confman_tui.results.headline import headline, overall_headline
+from confman_tui.results.headline import headline, opening, overall_headline
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.sentences import PROTOCOL_REMARK, store_lines
 from confman_tui.results.tables.series_table import series_table
+from confman_tui.results.verdict import in_order, verdict_of
 
 
 def runs_summary(
@@ -20,7 +21,7 @@ def runs_summary(
 ) -> str:
     """``others``: why the program will not exit with 0, which may have happened between two runs."""
     several = len(results) + len(series) > 1
-    verdicts = [overall_headline(results, others)] if results else []
+    verdicts = [overall_headline(results, others)] if results else _beyond_series(series, others)
     verdicts += [headline(one, ", ".join(one.scenarios) if several else "") for one in series]
     if verbose and len(results) > 1:
         verdicts += [headline(one, one.name) for one in results]
@@ -38,6 +39,13 @@ def drill_summary(ended: DrillEnded, load: ScenarioResult | None, *, verbose: bo
     loads = [load] if load is not None else []
     lines = [wrapped(headline(ended)), "", drill_table(ended), *map(wrapped, store_lines(loads, verbose=verbose))]
     return "\n".join(lines) + _footer(loads, verbose=verbose)
+
+
+def _beyond_series(series: Sequence[Series], others: Sequence[ExitReason]) -> list[str]:
+    """A first line for what went wrong outside these series, which their own verdicts would hide."""
+    known = {reason.code for one in series for reason in verdict_of(one).reasons}
+    verdict = in_order(reason for reason in others if reason.code not in known)
+    return [f"{opening(verdict)}: results so far"] if verdict.exit_code else []
 
 
 def _footer(runs: Sequence[ScenarioResult], *, verbose: bool) -> str:

@@ -78,3 +78,11 @@ def test_a_violation_comes_with_evidence():
 )
 def test_what_happens_between_two_scenarios_counts(reason, said, finished):
     assert first_line(suite()[:finished], reason).startswith(f"{said}: {finished} scenario")
+
+
+def test_what_happens_after_a_series_counts_too():
+    series = [result_samples.user_series({1: 1500, 10: 3000})]
+    usual = runs_summary((), series, verbose=False)
+    aborted = runs_summary((), series, [ExitReason(EXIT_NO_CLUSTER, "x", "aborted")], verbose=False)
+    assert usual.startswith("passed")
+    assert aborted == f"failed (aborted): results so far\n{usual}"
