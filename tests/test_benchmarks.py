@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.benchmarks.stock_command import stock_command
+
 ROOT = Path(__file__).resolve().parents[1]
 SHORTEST = {
     "booking --writes 2000 --pairs 1 --engine-pairs 1 --seconds 0.3": "limit 600 MB",
@@ -28,3 +30,27 @@ def test_a_benchmark_comes_to_its_figures(command):
     done = subprocess.run(arguments, cwd=ROOT, capture_output=True, text=True, check=False)
     assert "Traceback" not in done.stderr, done.stderr
     assert SHORTEST[command] in done.stdout, done.stderr
+
+
+SLOW_TO_IMPORT = """
+import time
+from locust import User, constant, events
+
+class Idle(User):
+    wait_time = constant(0.01)
+    tasks = [lambda user: None]
+
+imported = time.monotonic() + 1
+while time.monotonic() < imported:
+    pass
+events.test_stopping.add_listener(lambda **_: print(time.monotonic() - imported))
+"""
+
+
+@pytest.mark.heavy
+def test_slow_imports_do_not_shorten_the_run_of_stock_locust(tmp_path):
+    (tmp_path / "slow.py").write_text(SLOW_TO_IMPORT)
+    command = stock_command(str(tmp_path / "slow"), "Idle", users=1, seconds=1)
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    assert float(done.stdout) >= 1

@@ -45,6 +45,7 @@ from typing import Any
 import psutil
 
 from confman_tui.load.histogram import decode
+from tests.benchmarks.stock_command import stock_command
 from tests.benchmarks.terminal import SIZE, WIDE, in_terminal, leave, wait
 from tests.support.confman_server import KEY, Server
 
@@ -161,6 +162,15 @@ def from_summary(folder: Path) -> Figures:
     )
 
 
+def run(command: list[str], timeout_s: float, environment: dict[str, str] | None = None) -> None:
+    """Run a side to its end. Its output is shown only if it fails."""
+    done = subprocess.run(
+        command, cwd=ROOT, env=environment, check=False, capture_output=True, text=True, timeout=timeout_s
+    )
+    if done.returncode:
+        raise RuntimeError(f"{' '.join(command)} exited with {done.returncode}:\n{done.stdout}{done.stderr}")
+
+
 def stock(server: Server, seconds: float, folder: Path, locustfile: str = "plain_file", user: str = "Fast") -> Figures:
     """The stock command."""
     registry = folder / "keys.json"
@@ -174,17 +184,7 @@ def stock(server: Server, seconds: float, folder: Path, locustfile: str = "plain
         "BENCH_NAMESPACES": "bench-small-000",
         "OBSERVER_OUT": str(out),
     }
-    command = [
-        sys.executable,
-        "-m",
-        "locust",
-        "-f",
-        f"tests/benchmarks/{locustfile}.py",
-        "--headless",
-        "--only-summary",
-    ]
-    command += ["--host", server.url, "-u", str(USERS), "-r", str(USERS), "-t", f"{seconds:g}s", user]
-    subprocess.run(command, cwd=ROOT, env=environment, check=True, capture_output=True, timeout=seconds + 60)
+    run([*stock_command(locustfile, user, USERS, seconds), "--host", server.url], seconds + 60, environment)
     return from_file(out)
 
 
@@ -195,7 +195,7 @@ def engine(server: Server, seconds: float, folder: Path) -> Figures:
     out = folder / "engine.json"
     server.seed(KEYS)
     command = [sys.executable, "-m", "tests.benchmarks.engine_alone", server.url, f"{seconds:g}", str(USERS)]
-    subprocess.run([*command, str(out), str(registry)], cwd=ROOT, check=True, capture_output=True, timeout=seconds + 60)
+    run([*command, str(out), str(registry)], seconds + 60)
     return from_file(out)
 
 
@@ -210,7 +210,7 @@ def program(server: Server, seconds: float, folder: Path, *more: str, module: st
 def headless(server: Server, seconds: float, folder: Path, *more: str, module: str = "confman_tui") -> Figures:
     """The whole program without a screen."""
     command = program(server, seconds, folder, "--headless", "--scenario", SCENARIO, *more, module=module)
-    subprocess.run(command, cwd=ROOT, check=True, capture_output=True, timeout=seconds + 120)
+    run(command, seconds + 120)
     return from_summary(folder)
 
 

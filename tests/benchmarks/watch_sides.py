@@ -24,6 +24,7 @@ from confman_tui.settings.scenarios import Scenario, Target, by_name
 from confman_tui.systems import SYSTEMS
 from tests.benchmarks.cluster_under_test import KEY_VARIABLE, NAMESPACES, SIZE, ClusterUnderTest
 from tests.benchmarks.processor_time import ProcessorTime
+from tests.benchmarks.stock_command import stock_command
 from tests.benchmarks.terminal import in_terminal, leave, read_for, wait
 from tests.support.demo_client import connect
 
@@ -106,11 +107,7 @@ def stock(cluster: ClusterUnderTest, scenario: Scenario, length: Length, folder:
         "out": str(out),
     }
     environment = {**_kept_environment(cluster, folder), "WATCH_COST": json.dumps(doing)}
-    command = [
-        *(sys.executable, "-m", "locust", "-f", str(ROOT / "tests/benchmarks/spread_file.py")),
-        *("--headless", "--only-summary", "-u", str(scenario.users), "-r", str(scenario.users)),
-        *("-t", f"{length.seconds + length.warmup_s}s", "Spread"),
-    ]
+    command = stock_command("spread_file", "Spread", scenario.users, length.seconds + length.warmup_s)
     try:
         with (folder / "stock.log").open("w") as log:
             process = subprocess.Popen(command, cwd=folder, env=environment, stdout=log, stderr=log)
