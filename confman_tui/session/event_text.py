@@ -14,7 +14,7 @@ from confman_tui.checks.client_stall import worst_stall
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import reads_finding, stale_words
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.cluster.health.model import HealthFinding, Problem, Severity
+from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Severity
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.faults.node_return import NodeReturn
 from confman_tui.history.finding import Finding, Status
@@ -316,7 +316,9 @@ def _health(event: HealthChanged) -> EventLine | None:
 
     raised = list(filter(logged, event.raised))
     texts = [f"{'; '.join(finding.text for finding in raised)}. {raised[0].advice}"] if raised else []
-    texts += [f"Cleared: {finding.text}." for finding in event.cleared if logged(finding)]
+    # What a member reported ends when it goes down, but is not thereby fixed.
+    down = {member.name for member in event.health.members if member.role is Role.DOWN}
+    texts += [f"Cleared: {one.text}." for one in event.cleared if logged(one) and one.subject not in down]
     if not raised or raised[0].severity is Severity.INFO:
         return EventLine(event.health.at, "·", " ".join(texts), Topic.CLUSTER) if texts else None
     glyph, level = ("✗", Level.ERROR) if raised[0].severity is Severity.CRITICAL else ("▲", Level.WARNING)

@@ -70,6 +70,18 @@ def test_a_watch_fits_every_screen():
                 assert watch_plan(width, height, nodes, members).total <= height, (width, height, nodes, members)
 
 
+@pytest.mark.parametrize(("members", "cleared"), [("Lff", True), ("Lfx", False)])
+def test_a_slow_disk_is_not_called_cleared_when_its_member_goes_down(members, cleared):
+    events: list[Event] = []
+    monitor, state = HealthMonitor(LIMITS, events.append), initial([])
+    for at, fsync_ms, view in ((100.0, 40.0, "Lff"), (101.0, 2.0 if cleared else 40.0, members)):
+        monitor.tracker.take_scrape(NodeScrape(URLS[2], at, health=HealthMetrics(fsync_ms, 50, fsync_ms, 2**31)))
+        monitor.refresh(view_of(view, at))
+        apply(state, events[-1], at)
+    assert "WAL fsync p99 is 40.0 ms" in state.log.lines[0].text
+    assert any(line.text.startswith("Cleared") for line in state.log.lines) == cleared
+
+
 def test_events_from_before_the_member_list_was_read_get_member_names():
     state = initial([])
     apply(state, FactObserved(Fact(FactKind.LEADER_SERVING, 90.0, URLS[0], 2)), 90.0)
