@@ -129,3 +129,11 @@ def test_the_reasons_that_0_2_0_derived_from_exit_codes_are_corrected():
     figures = {"verdict": "no request succeeded", "reasons": ["no request succeeded", "generator-bound"]}
     manifest = manifest_from({"id": "a", "kind": "drill", "started": 0.0, "figures": figures})
     assert manifest.figures.reasons == ("no round checked", "generator-bound")
+
+
+def test_a_rolling_restart_names_each_members_role():
+    fault = samples.election().fault
+    restarted = DrillRound(1, 3, fault, True, "", None, return_s=0.5, rolling=True, downtime=(0.0, 0.0))
+    roles = [(False, None), (False, 0.5), (True, 0.5)]
+    rounds = tuple(replace(restarted, was_leader=led, votes_s=votes_s) for led, votes_s in roles)
+    assert [row[2] for row in rounds_table(rounds).rows[:3]] == ["learner", "follower", "leader"]

@@ -104,7 +104,8 @@ def _election_table(rounds: Sequence[DrillRound], name: Name) -> Table:
 def _rolling_table(rounds: Sequence[DrillRound], name: Name) -> Table:
     rows = []
     for one in rounds:
-        role = NOTHING if one.fault is None else "leader" if one.was_leader else "follower"
+        learner = one.return_s is not None and one.votes_s is None
+        role = NOTHING if one.fault is None else "leader" if one.was_leader else "learner" if learner else "follower"
         change = "none"
         if (election := one.election) is not None and not election.stalled:
             change = f"{'transfer' if election.transfer else 'election'}, term {_terms(one)}"
