@@ -50,7 +50,6 @@ def faults_finding(
     missed += [f"{cycle.node} was {DONE[cycle.fault.kind]} only after the load had ended" for cycle in late]
     problems += [(Status.INCONCLUSIVE, NOT_INJECTED, text) for text in missed]
     problems += [(Status.WARNING, brief, text) for brief, text in _warnings(cycles, elections)]
-    problems += [(Status.WARNING, "node left down", f"{node} is down") for node in down if node not in returned]
     for cycle in left:
         if not failed_to_return(cycle):
             # Whoever pressed the key knows that the node is down.

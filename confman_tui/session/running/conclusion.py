@@ -6,11 +6,12 @@ import asyncio
 
 from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.counters import read_counters
+from confman_tui.checks.end_state import end_state_finding
 from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import LeaderRequests
-from confman_tui.history.finding import Status
+from confman_tui.history.finding import Finding, Status
 from confman_tui.results.files.history_file import save_history, truncation
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ScenarioResult
@@ -48,7 +49,7 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         log.extend(await read_counters(cluster.client, requests, run.plan.key_space))
     # checks may compute for seconds, which must not block the session
     findings = await asyncio.to_thread(run_checks, history)
-    findings += filter(None, [run.faults.finding(run.account.elections), alarms_finding(run.account.watched.health)])
+    findings += filter(None, _cluster_findings(run, started, outcome.ended))
     reads = None
     if has_registers:
         reads, finding = await asyncio.to_thread(check_reads, history, strict=session.settings.check_reads == "strict")
@@ -68,3 +69,13 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         ended_as_meant=open_ended and not session.stop_asked.is_set(),
         interrupted=session.interrupted,
     )
+
+
+def _cluster_findings(run: ScenarioRun, started: float, ended: float) -> list[Finding | None]:
+    """What follows from watching the cluster, rather than from the operations."""
+    open_outages = [one.seconds for one in run.account.outages(started, ended) if one.lasting]
+    return [
+        run.faults.finding(run.account.elections),
+        alarms_finding(run.account.watched.health),
+        end_state_finding(run.faults.down_by_themselves(), max(open_outages, default=0.0)),
+    ]

@@ -191,10 +191,17 @@ def test_a_kill_that_may_still_strike_counts_against_the_quorum():
     assert ":6200 is possibly still being killed" in finding.summary
 
 
-@pytest.mark.parametrize(("node", "code", "words"), [(B, 4, "is down again (to restart it"), (C, 0, f"{C} is down")])
-def test_a_node_that_crashes_after_the_recovery_is_named(node, code, words):
+def test_a_node_that_crashes_after_its_recovery_fails_the_run():
     host = commanded()
-    host.due.append((1010.0, lambda: host.apply(FaultKind.KILL, node)))
+    host.due.append((1010.0, lambda: host.apply(FaultKind.KILL, B)))
     finding, _ = conducted("kill node:2 @1s for 1s", host)
-    assert finding.reason.code == code
-    assert words in finding.summary
+    assert finding.reason.code == 4
+    assert "is down again (to restart it" in finding.summary
+
+
+def test_another_node_that_crashes_is_not_blamed_on_the_fault():
+    host = commanded()
+    faults = RunFaults(host.tracker.injector)
+    host.due.append((1010.0, lambda: host.apply(FaultKind.KILL, C)))
+    finding, _ = conducted("kill node:2 @1s for 1s", host)
+    assert (finding.status, faults.down_by_themselves()) == (Status.PASSED, [C])

@@ -1,0 +1,26 @@
+"""The finding on a cluster that is not whole when the load ends, such as one whose member crashed under it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from confman_tui.history.finding import Finding, Status
+
+CHECK = "end state"
+UNRECOVERED_S = 2.0
+"""A shorter outage at the end of a run may be an ordinary election or a slow write."""
+
+
+def end_state_finding(down: Sequence[str], open_outage_s: float) -> Finding | None:
+    """A warning that shows in the verdict; None if there is nothing to say.
+
+    Args:
+        down: the nodes that are down, though no fault of the run hit them.
+        open_outage_s: for how long no write had been accepted when the load ended.
+    """
+    problems = [("node down", f"{node} is down, and not through a fault of this run") for node in down]
+    if open_outage_s >= UNRECOVERED_S:
+        problems.insert(0, ("writes did not resume", f"no write was accepted in the last {open_outage_s:.1f} s"))
+    if not problems:
+        return None
+    return Finding(CHECK, Status.WARNING, "; ".join(text for _, text in problems), brief=problems[0][0])
