@@ -41,7 +41,9 @@ def classify(error: BaseException) -> tuple[PollKind, str]:
             return PollKind.REFUSED, "connection refused"
         if any(isinstance(one, socket.gaierror) for one in found):
             return PollKind.ERROR, "the host name does not resolve"
-    if isinstance(error, httpx.ReadError | httpx.WriteError | httpx.CloseError | ConnectionError):
+    # a node that is killed also resets the connections that it had not yet accepted, or whose handshake was under way
+    connecting = any(isinstance(one, ConnectionResetError) for one in found)
+    if connecting or isinstance(error, httpx.ReadError | httpx.WriteError | httpx.CloseError | ConnectionError):
         return PollKind.RESET, "connection reset"
     if isinstance(error, httpx.RemoteProtocolError):
         text = str(error)
