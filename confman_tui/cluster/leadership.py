@@ -38,6 +38,8 @@ ELECTED_S = 3.0
 """A node that says for longer than this that it follows a leader is not that leader: an elected node serves earlier."""
 _REMNANT_S = 0.5
 """A leader that came back may name its successor while it still claims to lead, but not for this long."""
+_TERM_LAG_S = 0.5
+"""How long a node may report an old term with a new leader."""
 _CLOCK_STEP_POLLS = 3
 """If this many consecutive polls of a node seem to be sent before the last one that counted, they are not late answers:
 the clock has jumped back."""
@@ -114,6 +116,18 @@ class ClusterRecord:
         self.leader_since = min(self.leader_since, poll.sent)
         node.named_since = min(node.named_since, poll.sent)
         return True
+
+    def premature(self, poll: Poll) -> bool:
+        """Whether it names the next leader with the last one's term, as etcd does until it has applied an entry of the
+        new term. Raft allows no second leader in a term, so such an answer counts only if the node keeps giving it."""
+        node = self.nodes[poll.node]
+        by_id = poll.own_name is not None and poll.term == self.leader_term
+        if not by_id or poll.leader in (None, self._leader_id):
+            node.premature_since = None
+            return False
+        if node.premature_since is None:
+            node.premature_since = poll.sent
+        return 0 <= poll.sent - node.premature_since < _TERM_LAG_S
 
     def take(self, poll: Poll) -> bool:
         """Take a poll that is `in_order`; True if all previous knowledge belonged to a cluster that is gone."""

@@ -39,6 +39,8 @@ class NodeRecord:
     """The term in which it stayed behind when the others' terms began anew."""
     raft_id: str | None = None
     """What it last called itself, on systems whose nodes say so."""
+    premature_since: float | None = None
+    """When the first poll was sent of the present series that names a second leader for one term."""
     dropped: Poll | None = None
     drops: int = 0
 

@@ -98,11 +98,11 @@ class ViewMachine:
         """Take one poll, and return the changes that it shows, in causal order.
 
         A poll of an unconfigured node changes nothing, nor does one that was sent no later than another of the same
-        node that was already taken.
+        node that was already taken, nor one that is `ClusterRecord.premature`.
         """
         known = self._known
         self.changed = False
-        if poll.node not in known.nodes or not known.in_order(poll):
+        if poll.node not in known.nodes or not known.in_order(poll) or known.premature(poll):
             return ()
         self._facts = []
         node = known.nodes[poll.node]

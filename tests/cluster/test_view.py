@@ -442,3 +442,34 @@ def test_tunnels_whose_ports_are_crossed(host):
             feed(machine, *(answer(node, since + step / 4, role, name, term) for node, role in roles.items()))
         assert (machine.view(0).leader, states(machine).count(NodeState.FOLLOWER)) == (leader, 2)
         assert target_of(f"{name}/x", C, NODES, machine.names.others) == leader
+
+
+def by_id(node, sent, leader, term):
+    """An answer of etcd, whose nodes name each other by ID."""
+    said = answer(node, sent, "leader" if node == leader else "follower", leader, term)
+    return replace(said, own_name=node[-4:], leader=leader[-4:])
+
+
+@pytest.fixture
+def etcd():
+    """A leads term 3."""
+    machine = ViewMachine(NODES)
+    feed(machine, *(by_id(node, 10.0, A, 3) for node in NODES))
+    assert machine.view(10.0).leader == A
+    return machine
+
+
+def test_a_new_leader_that_is_named_before_its_term_is_no_split_brain(etcd):
+    facts = feed(etcd, by_id(C, 11.0, B, 3), by_id(B, 11.01, B, 3))
+    facts += feed(etcd, *(by_id(node, 11.05, B, 4) for node in (B, A, C)))
+    assert rows_of(facts) == [
+        ("term_advanced", "6200", 4),
+        ("leader_lost", "6100", 3),
+        ("leader_serving", "6200", 4),
+        ("all_agree", "6200", 4),
+    ]
+
+
+def test_two_nodes_that_keep_claiming_one_term_are_reported(etcd):
+    polls = [by_id(node, 11.0 + tenth / 10, B if node == B else A, 3) for tenth in range(7) for node in NODES]
+    assert kinds(feed(etcd, *polls)) == [FactKind.SPLIT_CLAIM]
