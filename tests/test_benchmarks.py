@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.benchmarks.stock_command import stock_command
+from tests.support.stock_command import stock_command
 
 ROOT = Path(__file__).resolve().parents[1]
 SHORTEST = {
@@ -50,7 +50,7 @@ events.test_stopping.add_listener(lambda **_: print(time.monotonic() - imported)
 @pytest.mark.heavy
 def test_slow_imports_do_not_shorten_the_run_of_stock_locust(tmp_path):
     (tmp_path / "slow.py").write_text(SLOW_TO_IMPORT)
-    command = stock_command(str(tmp_path / "slow"), "Idle", users=1, seconds=1)
+    command = stock_command(tmp_path / "slow.py", "Idle", users=1, seconds=1)
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     assert float(done.stdout) >= 1

@@ -45,9 +45,9 @@ from typing import Any
 import psutil
 
 from confman_tui.load.histogram import decode
-from tests.benchmarks.stock_command import stock_command
 from tests.benchmarks.terminal import SIZE, WIDE, in_terminal, leave, wait
 from tests.support.confman_server import KEY, Server
+from tests.support.stock_command import stock_command
 
 ROOT = Path(__file__).resolve().parents[2]
 SCENARIO, SCENARIO_KEY, USERS = "read-10u", b"4", 10
@@ -184,7 +184,8 @@ def stock(server: Server, seconds: float, folder: Path, locustfile: str = "plain
         "BENCH_NAMESPACES": "bench-small-000",
         "OBSERVER_OUT": str(out),
     }
-    run([*stock_command(locustfile, user, USERS, seconds), "--host", server.url], seconds + 60, environment)
+    command = stock_command(ROOT / f"tests/benchmarks/{locustfile}.py", user, USERS, seconds)
+    run([*command, "--host", server.url], seconds + 60, environment)
     return from_file(out)
 
 

@@ -24,9 +24,9 @@ from confman_tui.settings.scenarios import Scenario, Target, by_name
 from confman_tui.systems import SYSTEMS
 from tests.benchmarks.cluster_under_test import KEY_VARIABLE, NAMESPACES, SIZE, ClusterUnderTest
 from tests.benchmarks.processor_time import ProcessorTime
-from tests.benchmarks.stock_command import stock_command
 from tests.benchmarks.terminal import in_terminal, leave, read_for, wait
 from tests.support.demo_client import connect
+from tests.support.stock_command import stock_command
 
 ROOT = Path(__file__).resolve().parents[2]
 _SETTLE_S = 1.0
@@ -107,7 +107,8 @@ def stock(cluster: ClusterUnderTest, scenario: Scenario, length: Length, folder:
         "out": str(out),
     }
     environment = {**_kept_environment(cluster, folder), "WATCH_COST": json.dumps(doing)}
-    command = stock_command("spread_file", "Spread", scenario.users, length.seconds + length.warmup_s)
+    locustfile = ROOT / "tests/benchmarks/spread_file.py"
+    command = stock_command(locustfile, "Spread", scenario.users, length.seconds + length.warmup_s)
     try:
         with (folder / "stock.log").open("w") as log:
             process = subprocess.Popen(command, cwd=folder, env=environment, stdout=log, stderr=log)
