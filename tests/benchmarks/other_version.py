@@ -1,10 +1,13 @@
 """This version against another, in turn: the headless sides of `observer_effect` and of `watch_cost`.
 
 python -m tests.benchmarks.other_version PYTHON [--repeat 8] [--seconds 3]
+
+The clusters are the demo cluster and, if there is one on the PATH, etcd.
 """
 
 import argparse
 import os
+import shutil
 import statistics
 import sys
 import tempfile
@@ -49,9 +52,11 @@ def main():
     os.environ["PYTHONSAFEPATH"] = "1"
     for delay_ms in (0, 6):
         compare(f"server of {delay_ms} ms", partial(on_server, delay_ms, given.seconds), given.python, given.repeat)
-    with cluster_under_test([], "confman") as cluster:
-        for scenario in ("read-10u", "write-10u"):
-            compare(scenario, partial(on_cluster, cluster, scenario, given.seconds), given.python, given.repeat)
+    for system in ("confman", "etcd") if shutil.which("etcd") else ("confman",):
+        with cluster_under_test([], system) as cluster:
+            for scenario in ("read-10u", "write-10u"):
+                measure = partial(on_cluster, cluster, scenario, given.seconds)
+                compare(f"{scenario} on {system}", measure, given.python, given.repeat)
 
 
 if __name__ == "__main__":
