@@ -1,4 +1,4 @@
-"""The finding on a cluster that is not whole when the load ends, such as one whose member crashed under it."""
+"""The finding on a run that ends with a node down, or during write downtime."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ def end_state_finding(down: Sequence[str], open_outage_s: float) -> Finding | No
     """A warning that shows in the verdict; None if there is nothing to say.
 
     Args:
-        down: the nodes that are down, though no fault of the run hit them.
+        down: the nodes that are down and that the finding on faults does not name.
         open_outage_s: for how long no write had been accepted when the load ended.
     """
-    problems = [("node down", f"{node} is down, and not through a fault of this run") for node in down]
+    problems = [("node down", f"{node} is down") for node in down]
     if open_outage_s >= UNRECOVERED_S:
         problems.insert(0, ("writes did not resume", f"no write was accepted in the last {open_outage_s:.1f} s"))
     if not problems:

@@ -1,4 +1,4 @@
-"""What counts as a cluster that is not whole at the end of a run."""
+"""When the end of a run gives a warning."""
 
 import pytest
 
@@ -6,7 +6,7 @@ from confman_tui.checks.end_state import end_state_finding
 
 
 @pytest.mark.parametrize("open_outage_s", [0.0, 1.9])
-def test_a_whole_cluster_and_an_ordinary_election_are_no_finding(open_outage_s):
+def test_a_healthy_cluster_and_an_ordinary_election_are_no_finding(open_outage_s):
     assert end_state_finding([], open_outage_s) is None
 
 

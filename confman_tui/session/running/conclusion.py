@@ -77,5 +77,5 @@ def _cluster_findings(run: ScenarioRun, started: float, ended: float) -> list[Fi
     return [
         run.faults.finding(run.account.elections),
         alarms_finding(run.account.watched.health),
-        end_state_finding(run.faults.down_by_themselves(), max(open_outages, default=0.0)),
+        end_state_finding(run.faults.other_nodes_down(), max(open_outages, default=0.0)),
     ]

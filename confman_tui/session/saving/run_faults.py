@@ -54,8 +54,8 @@ class RunFaults:
             cycle.in_verdict = failed_to_return(cycle)
         return faults_finding(cycles, self.skipped, elections, self._injector.remedy, self.ended, log.down())
 
-    def down_by_themselves(self) -> list[str]:
-        """The nodes that are down although no fault of this run hit them, with their members' names."""
+    def other_nodes_down(self) -> list[str]:
+        """The nodes that are down and that `finding` does not name, with their members' names."""
         log = self._injector.log
         hit = {cycle.node for cycle in log.cycles[self._first_cycle :] if cycle.recovered_at is not None}
         names = {node: log.member_name(node) for node in log.down() if node not in hit}

@@ -204,4 +204,4 @@ def test_another_node_that_crashes_is_not_blamed_on_the_fault():
     faults = RunFaults(host.tracker.injector)
     host.due.append((1010.0, lambda: host.apply(FaultKind.KILL, C)))
     finding, _ = conducted("kill node:2 @1s for 1s", host)
-    assert (finding.status, faults.down_by_themselves()) == (Status.PASSED, [C])
+    assert (finding.status, faults.other_nodes_down()) == (Status.PASSED, [C])
