@@ -55,11 +55,10 @@ class RunFaults:
         return faults_finding(cycles, self.skipped, elections, self._injector.remedy, self.ended, log.down())
 
     def other_nodes_down(self) -> list[str]:
-        """The nodes that are down and that `finding` does not name, with their members' names."""
+        """The nodes that are down and that `finding` does not name: by member name, or else by URL."""
         log = self._injector.log
         hit = {cycle.node for cycle in log.cycles[self._first_cycle :] if cycle.recovered_at is not None}
-        names = {node: log.member_name(node) for node in log.down() if node not in hit}
-        return [f"{name} ({node})" if name else node for node, name in names.items()]
+        return [log.member_name(node) or node for node in log.down() if node not in hit]
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
         """All requests in order; ``began``: when the run's first users started, if that was not noted."""
