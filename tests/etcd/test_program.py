@@ -52,6 +52,18 @@ def test_the_five_scenarios_fail_and_lose_nothing(tmp_path):
             assert (judged["lost"], judged["phantom"], judged["stale"]) == (0, 0, 0)
 
 
+def test_a_run_is_compared_with_the_previous_one_only_at_the_same_consistency(tmp_path):
+    def comparison(home, consistency):
+        (tmp_path / home).mkdir()
+        flags = ["--scenario", "read-1u", "--duration", "2s", "--output-dir", str(tmp_path / "results")]
+        document = document_of(["--headless", *flags, "--consistency", consistency], tmp_path / home)
+        return document["scenarios"][0]["comparison"]
+
+    assert comparison("first", "linearizable") is None
+    assert comparison("second", "serializable") is None
+    assert comparison("third", "serializable") is not None
+
+
 @pytest.mark.parametrize("fault", ["kill", "pause"])
 def test_a_drill_is_judged_and_loses_nothing(tmp_path, fault):
     document = document_of(["drill", "--rounds", "1", "--fault", fault], tmp_path)

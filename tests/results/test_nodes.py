@@ -11,7 +11,6 @@ from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.series_files import save_series
 from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.findings import findings_of
-from confman_tui.results.previous_run import KeptRun
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.sentences import nodes_notes
 from confman_tui.settings.scenarios import Reads
@@ -107,20 +106,3 @@ def test_a_series_rows_say_where_reads_went(tmp_path):
     save_series(replace(series, points=points), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     with (tmp_path / "small-read-10u_users.csv").open(encoding="utf-8", newline="") as stream:
         assert [row["reads"] for row in csv.DictReader(stream)] == ["leader", "leader"]
-
-
-@pytest.mark.parametrize(("reads", "compared"), [(Reads.ALL, True), (Reads.ENTRY, False)])
-def test_runs_that_read_from_elsewhere_are_not_compared(tmp_path, reads, compared):
-    chosen = result_samples.settings_for(tmp_path)
-    kept = replace(result_samples.run(100.0), reads=Reads.ALL)
-    save_result(kept, chosen, result_samples.CLUSTER)
-    present = KeptRun(chosen, kept.name).compared(replace(kept, reads=reads))
-    assert (present.comparison is not None) == compared
-
-
-def test_runs_whose_requests_could_take_longer_are_not_compared(tmp_path):
-    chosen = result_samples.settings_for(tmp_path)
-    kept = result_samples.run(100.0)
-    save_result(kept, chosen, result_samples.CLUSTER)
-    assert KeptRun(chosen, kept.name).compared(kept).comparison is not None
-    assert KeptRun(chosen, kept.name).compared(replace(kept, request_timeout_s=30.0)).comparison is None

@@ -1,8 +1,9 @@
-"""Decides whether runs are comparable, by finding differences that affect their figures."""
+"""The one table of properties in which two runs can differ, and what each difference means for a comparison."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from enum import Enum, auto
 
 from confman_tui.results.comparison.model import Side
 from confman_tui.results.formatting import one_line
@@ -22,14 +23,25 @@ _Property = Callable[[Manifest], str | None]
 """Describes one property of a run in words; None: not known."""
 
 
+class Role(Enum):
+    """What a difference in a property means."""
+
+    LOAD = auto()
+    """The load or the measurement differs, so the runs are compared only with ``--anyway``."""
+    CLUSTER = auto()
+    """The cluster under test differs. That is the experiment: it is named, and the runs are compared."""
+    BUILD = auto()
+    """Like `CLUSTER`, but expected between two runs with the same settings."""
+    MINOR = auto()
+    """It may affect the results a little, and gets a note."""
+
+
 def _bytes(count: int | None) -> str | None:
     return None if count is None else f"{count:,} bytes"
 
 
-def _cluster(run: Manifest) -> str:
-    if not run.cluster.demo:
-        return f"a cluster of {run.cluster.system}"
-    return f"the demo cluster{', fsync' if run.cluster.fsync else ''}"
+def _on_off(value: bool | None) -> str | None:
+    return None if value is None else "on" if value else "off"
 
 
 def _rate(run: Manifest) -> str:
@@ -40,61 +52,74 @@ def _version(package: str) -> _Property:
     return lambda run: run.versions.get(package)
 
 
-_MUST_AGREE: dict[str, _Property] = {
-    "scenario": lambda run: run.of_scenario or run.scenario or None,
-    "workload": lambda run: run.workload or "built-in",
-    "tier": lambda run: run.tier or None,
-    "users": lambda run: None if run.users is None else f"{run.users:,}",
-    "rate": _rate,
-    "objective": lambda run: run.objective or "none",
-    "payload": lambda run: _bytes(run.payload_bytes),
-    "kind of payload": lambda run: run.payload_kind,
-    "--protocol": lambda run: run.protocol,
-    "--reads": lambda run: run.reads,
-    "--writes": lambda run: run.writes,
-    "--routing": lambda run: run.routing,
-    "--keepalive": lambda run: None if run.keepalive_s is None else f"{run.keepalive_s:g} s",
-    "--faults": lambda run: run.faults or "none",
-    "watch": lambda run: pace_words(one.poll_s, one.alert_s, one.probe_s) if (one := run.watch) else None,
-    "cluster": _cluster,
-    "nodes": lambda run: f"{len(run.cluster.nodes)}" if run.cluster.nodes else None,
-    "system": lambda run: run.cluster.system,
-    "--consistency": lambda run: run.cluster.consistency if run.reads else None,
-    "the nodes' version": lambda run: run.cluster.server_version or None,
-    "machine's cores": lambda run: None if run.machine.cores is None else f"{run.machine.cores}",
-    "machine's processor": lambda run: run.machine.model or None,
-    "machine's kernel": lambda run: run.machine.kernel or None,
-}
-_WORTH_A_NOTE: dict[str, _Property] = {
-    "warm-up": lambda run: f"{run.warmup_s:g} s",
-    "workers": lambda run: f"{run.workers}",
-    "--request-timeout": lambda run: None if run.request_timeout_s is None else f"{run.request_timeout_s:g} s",
-    "--poll-timeout": lambda run: None if run.poll_timeout_s is None else f"{run.poll_timeout_s:g} s",
-    **{name: _version(name) for name in _PACKAGES},
+_PROPERTIES: dict[Role, dict[str, _Property]] = {
+    Role.LOAD: {
+        "scenario": lambda run: run.of_scenario or run.scenario or None,
+        "workload": lambda run: run.workload or "built-in",
+        "tier": lambda run: run.tier or None,
+        "users": lambda run: None if run.users is None else f"{run.users:,}",
+        "rate": _rate,
+        "objective": lambda run: run.objective or "none",
+        "payload": lambda run: _bytes(run.payload_bytes),
+        "kind of payload": lambda run: run.payload_kind,
+        "--protocol": lambda run: run.protocol,
+        "--reads": lambda run: run.reads,
+        "--writes": lambda run: run.writes,
+        "--routing": lambda run: run.routing,
+        "--keepalive": lambda run: None if run.keepalive_s is None else f"{run.keepalive_s:g} s",
+        "--faults": lambda run: run.faults or "none",
+        "watch": lambda run: pace_words(one.poll_s, one.alert_s, one.probe_s) if (one := run.watch) else None,
+        "--consistency": lambda run: run.cluster.consistency if run.reads else None,
+        "machine's cores": lambda run: None if run.machine.cores is None else f"{run.machine.cores}",
+        "machine's processor": lambda run: run.machine.model or None,
+        "machine's kernel": lambda run: run.machine.kernel or None,
+    },
+    Role.CLUSTER: {
+        "system": lambda run: run.cluster.system,
+        "cluster": lambda run: "demo" if run.cluster.demo else " ".join(sorted(run.cluster.nodes)) or None,
+        "nodes": lambda run: f"{len(run.cluster.nodes)}" if run.cluster.nodes else None,
+        "fsync": lambda run: _on_off(run.cluster.fsync),
+        "election timeout": lambda run: "{}-{} ms".format(*ms) if (ms := run.cluster.election_timeout_ms) else None,
+    },
+    Role.BUILD: {
+        "server version": lambda run: run.cluster.server_version or None,
+        "commit": lambda run: run.git_commit[:10] or None,
+    },
+    Role.MINOR: {
+        "--host": lambda run: None if run.cluster.demo else run.cluster.entry or None,
+        "warm-up": lambda run: f"{run.warmup_s:g} s",
+        "workers": lambda run: f"{run.workers}",
+        "--request-timeout": lambda run: None if run.request_timeout_s is None else f"{run.request_timeout_s:g} s",
+        "--poll-timeout": lambda run: None if run.poll_timeout_s is None else f"{run.poll_timeout_s:g} s",
+        **{name: _version(name) for name in _PACKAGES},
+    },
 }
 
 
 def differences(old: Sequence[Manifest], new: Sequence[Manifest], old_side: Side, new_side: Side) -> tuple[str, ...]:
-    """The differences that make the runs not comparable, such as ``users: 10 against 50``; empty if they are
-    comparable.
+    """Return the differences that make the runs not comparable, such as ``users: 10 against 50``.
 
     A property that is unknown on one side (Confman does not report its version) counts as equal. The runs of one side
-    must also agree among themselves.
+    are pooled, so they must also agree on the cluster.
     """
-    reasons = _unlike(_MUST_AGREE, old, new)
-    memory = _apart(_memory(old), _memory(new), _SAME_MEMORY)
-    if memory is not None:
-        reasons.append(f"machine's memory: {memory[0] / 2**30:.1f} against {memory[1] / 2**30:.1f} GiB")
+    reasons = _load_differences(old, new)
+    for name, describe in _PROPERTIES[Role.CLUSTER].items():
+        if any(len(_values(describe, side)) > 1 for side in (old, new)):
+            reasons += _unlike({name: describe}, old, new)
     entries = _apart(old_side.entries_before, new_side.entries_before, _MOST_APART)
     if entries is not None:
         reasons.append(f"keys at start: {entries[0]:,.0f} against {entries[1]:,.0f}")
     return tuple(reasons)
 
 
+def experiment(old: Sequence[Manifest], new: Sequence[Manifest]) -> tuple[str, ...]:
+    """Return what differs in the cluster under test, such as ``fsync: off against on``."""
+    return tuple(_unlike(_PROPERTIES[Role.CLUSTER] | _PROPERTIES[Role.BUILD], old, new))
+
+
 def remarks(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
-    """Other differences, one sentence each. They may affect the figures, but may also be the subject of the
-    comparison."""
-    notes = [f"they differ in {reason}" for reason in _unlike(_WORTH_A_NOTE, old, new)]
+    """Return the minor differences, one sentence each."""
+    notes = [f"they differ in {reason}" for reason in _unlike(_PROPERTIES[Role.MINOR], old, new)]
     lengths = _apart(_length(old), _length(new), _SAME_LENGTH)
     if lengths is not None:
         notes.append(
@@ -103,15 +128,33 @@ def remarks(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
     return notes
 
 
-def _unlike(respects: dict[str, _Property], old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
+def same_settings(old: Manifest, new: Manifest) -> bool:
+    """Return whether only the build and the number of keys differ, so that a change needs no explanation."""
+    sides = [old], [new]
+    return not (_load_differences(*sides) or _unlike(_PROPERTIES[Role.CLUSTER], *sides) or remarks(*sides))
+
+
+def _load_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
+    reasons = _unlike(_PROPERTIES[Role.LOAD], old, new)
+    memory = _apart(_memory(old), _memory(new), _SAME_MEMORY)
+    if memory is not None:
+        reasons.append(f"machine's memory: {memory[0] / 2**30:.1f} against {memory[1] / 2**30:.1f} GiB")
+    return reasons
+
+
+def _unlike(properties: dict[str, _Property], old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
     reasons = []
-    for name, words_of in respects.items():
-        before, after = ([*dict.fromkeys(filter(None, map(words_of, side)))] for side in (old, new))
+    for name, describe in properties.items():
+        before, after = _values(describe, old), _values(describe, new)
         if before and after and len({*before, *after}) > 1:
             reasons.append(f"{name}: {_listed(before)} against {_listed(after)}")
         elif many := next((side for side in (before, after) if len(side) > 1), None):
             reasons.append(f"{name}: {_listed(many)}")
     return reasons
+
+
+def _values(describe: _Property, runs: Sequence[Manifest]) -> list[str]:
+    return [*dict.fromkeys(filter(None, map(describe, runs)))]
 
 
 def _listed(values: Sequence[str]) -> str:

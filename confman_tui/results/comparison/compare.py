@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.comparison.comparability import differences, remarks
+from confman_tui.results.comparison.comparability import differences, experiment, remarks
 from confman_tui.results.comparison.judging import judged
 from confman_tui.results.comparison.metrics import (
     ELECTIONS,
@@ -74,7 +74,8 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
     compared = judged(metrics, *([sample.figures for sample in side.samples] for side in (before, after)))
     if any(one.verdict is Verdict.TOO_FEW for one in compared):
         notes.append(_too_few(old_side, new_side))
-    return RunComparison(name, old_side, new_side, compared, tuple(reasons), tuple(dict.fromkeys(notes)))
+    changed = tuple(one for one in experiment(before.manifests, after.manifests) if one not in reasons)
+    return RunComparison(name, old_side, new_side, compared, tuple(reasons), tuple(dict.fromkeys(notes)), changed)
 
 
 def _check(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:

@@ -30,6 +30,7 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
         "old": _side(comparison.old),
         "new": _side(comparison.new),
         "not_comparable": list(comparison.not_comparable),
+        "experiment": list(comparison.experiment),
         "summary": summary(comparison),
         "worse": [one.metric.name for one in comparison.of(Verdict.WORSE)],
         "better": [one.metric.name for one in comparison.of(Verdict.BETTER)],

@@ -153,6 +153,8 @@ class RunComparison:
     output. Empty if they are comparable."""
     notes: tuple[str, ...] = ()
     """Further remarks, one sentence each."""
+    experiment: tuple[str, ...] = ()
+    """What differs in the cluster under test, such as ``fsync: off against on``."""
 
     def of(self, verdict: Verdict) -> tuple[MetricComparison, ...]:
         """The metrics with this verdict."""

@@ -43,9 +43,11 @@ def _block(comparison: RunComparison) -> str:
 
 
 def opening(comparison: RunComparison) -> list[str]:
-    """What stands above the table: the verdict, the two sides, and why they are not comparable if so."""
+    """What stands above the table: the verdict, the two sides, what differed, and why they are not comparable if so."""
     unlike = [f"{NOT_COMPARABLE}: {'; '.join(comparison.not_comparable)}"] * bool(comparison.not_comparable)
-    return [summary(comparison), side_words("old", comparison.old), side_words("new", comparison.new), *unlike]
+    changed = [f"what differed: {'; '.join(comparison.experiment)}"] * bool(comparison.experiment)
+    sides = side_words("old", comparison.old), side_words("new", comparison.new)
+    return [summary(comparison), *sides, *changed, *unlike]
 
 
 def comparison_table(comparison: RunComparison) -> Table:

@@ -15,7 +15,7 @@ from confman_tui.results.files.formats import DAMAGE, from_json, read_json, to_j
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.verdict import NO_ROUND, NO_SUCCESS
 
-SCHEMA_VERSION = 2
+SCHEMA_VERSION = 3
 """Version of ``run.json``, to be raised by one with every addition."""
 FILE_NAME = "run.json"
 
@@ -60,6 +60,8 @@ class Cluster(msgspec.Struct, frozen=True, kw_only=True):
     """Whether it is the embedded demo cluster."""
     fsync: bool | None = None
     """Whether the demo cluster waited for its disks; None on any other."""
+    election_timeout_ms: tuple[int, int] | None = None
+    """Range of the demo cluster's election timeout; None on any other."""
     server_version: str = ""
     """Version of the server; empty if it does not report one."""
     system: str = "Confman"

@@ -153,6 +153,7 @@ async def run_scenario(session: Session, scenario: Scenario, step: Step | None =
                     run.outcome = await asyncio.wrap_future(future)
             latest = await _result_of(session, run)
         whole = latest if done is None else combined(done, latest)
+        whole = replace(whole, run_id=run.folder.id if run.folder is not None else "")
         done = run.save(whole if kept is None else kept.compared(whole), latest if number > 1 else None)
         if step is None:
             session.keep_result(done)

@@ -50,6 +50,7 @@ def manifest_for(
             context=(settings.context or "") if cluster.demo is None else "",
             demo=cluster.demo is not None,
             fsync=cluster.fsync,
+            election_timeout_ms=settings.demo_election_timeout_ms if cluster.demo is not None else None,
             system=cluster.system.facts.title,
             server_version=cluster.found.version,
             consistency=settings.consistency or next(iter(cluster.system.facts.consistencies), ""),

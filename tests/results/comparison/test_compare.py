@@ -100,8 +100,6 @@ def test_repeats_of_one_run_are_as_many_values(tmp_path):
         ({"machine": msgspec.structs.replace(MACHINE, model="Another")}, "machine's processor: A processor against"),
         ({"machine": msgspec.structs.replace(MACHINE, kernel="Linux 6.13")}, "machine's kernel"),
         ({"machine": msgspec.structs.replace(MACHINE, memory_bytes=2**33)}, "machine's memory: 16.0 against 8.0 GiB"),
-        ({"cluster": Cluster(nodes=NODES, demo=False)}, "cluster: the demo cluster against a cluster of Confman"),
-        ({"cluster": Cluster(nodes=NODES, demo=True, server_version="2")}, "the nodes' version: 1 against 2"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
@@ -116,6 +114,30 @@ def test_runs_that_are_not_comparable(tmp_path, changes, said):
     assert len(refused.value.reasons) == 1
     anyway = compare_runs([old], [new], anyway=True)
     assert said in anyway.not_comparable[0]
+
+
+@pytest.mark.parametrize(
+    ("changes", "said"),
+    [
+        ({"fsync": True}, "fsync: off against on"),
+        ({"election_timeout_ms": (150, 300)}, "election timeout: 1000-3000 ms against 150-300 ms"),
+        ({"server_version": "2"}, "server version: 1 against 2"),
+        ({"system": "etcd"}, "system: Confman against etcd"),
+    ],
+)
+def test_a_difference_in_the_cluster_is_named_and_compared(tmp_path, changes, said):
+    before = Cluster(nodes=NODES, demo=True, fsync=False, server_version="1", election_timeout_ms=(1000, 3000))
+    old = keep(tmp_path, "old", cluster=before)
+    new = keep(tmp_path, "new", cluster=msgspec.structs.replace(before, **changes))
+    found = compare_runs([old], [new])
+    assert (found.experiment, found.not_comparable) == ((said,), ())
+    assert f"what differed: {said}" in comparison_text([found])
+
+
+def test_one_side_may_not_mix_clusters(tmp_path):
+    synced = keep(tmp_path, "synced", cluster=Cluster(nodes=NODES, demo=True, fsync=True))
+    with pytest.raises(NotComparableError, match="fsync: off against "):
+        compare_runs([keep(tmp_path, "old")], [keep(tmp_path, "new"), synced])
 
 
 @pytest.mark.parametrize(("entries", "comparable"), [(1199, True), (1201, False), (840, True), (830, False)])

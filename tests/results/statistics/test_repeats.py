@@ -16,12 +16,13 @@ from confman_tui.results.model import ThresholdState
 from confman_tui.results.previous_run import KeptRun
 from confman_tui.results.statistics.opening import opening_matters
 from confman_tui.results.statistics.repeats import combined, spreads, typical, values_of
+from confman_tui.results.store.manifest import Cluster, write_manifest
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.sentences import comparison_line, opening_line
 from confman_tui.results.thresholds.evaluation import judged
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.verdict import verdict_of
-from tests.support import result_samples
+from tests.support import compared_runs, result_samples
 
 
 def test_repeats_hold_each_run_and_their_spread():
@@ -110,15 +111,24 @@ def test_runs_without_success_have_a_spread_of_what_there_is():
     assert "p99" not in results_table([combined(nothing, nothing)]).split("elections")[0].split("\n\n")[-1]
 
 
-def saved(result, folder, **flags):
-    return save_result(result, result_samples.settings_for(folder, **flags), result_samples.CLUSTER)
+def saved(result, folder):
+    return save_result(with_folder(result, folder, "old"), result_samples.settings_for(folder), result_samples.CLUSTER)
+
+
+def with_folder(result, folder, id, **manifest):
+    (folder / "runs" / id).mkdir(parents=True, exist_ok=True)
+    write_manifest(folder / "runs" / id, compared_runs.manifest(id, **{"reads": "all", **manifest}))
+    return replace(result, run_id=id)
+
+
+def against_previous(result, folder, **manifest):
+    previous = KeptRun(result_samples.settings_for(folder), "read-10u")
+    return previous.compared(with_folder(result, folder, "new", **manifest))
 
 
 def test_saved_results_are_read_back(tmp_path):
     kept = saved(result_samples.repeated([100, 104, 96]), tmp_path)
-    later = KeptRun(result_samples.settings_for(tmp_path), "read-10u").compared(
-        replace(result_samples.run(103, opening=result_samples.opening(left_out=True)), warmup_s=0.0)
-    )
+    later = against_previous(result_samples.run(103, opening=result_samples.opening(left_out=True)), tmp_path)
     assert later.comparison is not None
     back = read_summary(Path(saved(later, tmp_path).files[-1]))[0]
     assert back.comparison is not None
@@ -138,43 +148,41 @@ def test_saved_results_are_read_back(tmp_path):
 )
 def test_a_difference_smaller_than_the_noise_is_called_noise(tmp_path, before, after, words):
     saved(result_samples.repeated(before), tmp_path)
-    later = KeptRun(result_samples.settings_for(tmp_path), "read-10u").compared(result_samples.repeated(after))
+    later = against_previous(result_samples.repeated(after), tmp_path)
     assert words in comparison_line(later)
     # lines of the table are wrapped
     assert words in results_table([later]).replace("\n    ", " ")
 
 
 @pytest.mark.parametrize(
-    ("changes", "flags"),
+    "changes",
     [
-        ({"users": 11}, {}),
-        ({"payload_bytes": 10}, {}),
-        ({"duration_s": 30.0}, {}),
-        ({"warmup_s": 5.0}, {}),
-        ({}, {"nodes": "http://10.0.0.1:6100"}),
-        ({}, {"demo": "true"}),
-        ({"name": "read-1u"}, {}),
-        ({"tier": "large"}, {}),
+        *({"users": 11}, {"payload_bytes": 10}, {"warmup_s": 5.0}, {"tier": "large"}, {"of_scenario": "read-1u"}),
+        *({"reads": "entry"}, {"request_timeout_s": 30.0}, {"keepalive_s": 5.0, "routing": "sticky"}),
+        {"cluster": Cluster(nodes=("http://10.0.0.1:6100",))},
+        {"cluster": Cluster(nodes=result_samples.NODES, demo=True, fsync=True)},
     ],
+    ids=str,
 )
-def test_runs_under_other_settings_are_not_compared(tmp_path, changes, flags):
+def test_runs_under_other_settings_are_not_compared(tmp_path, changes):
     saved(result_samples.run(100), tmp_path)
-    settings = result_samples.settings_for(tmp_path, **flags)
-    name = changes.get("name", "read-10u")
-    assert KeptRun(settings, name).compared(replace(result_samples.run(101), **changes)).comparison is None
+    assert against_previous(result_samples.run(101), tmp_path, **changes).comparison is None
+
+
+def test_a_much_longer_run_is_not_compared(tmp_path):
+    saved(result_samples.run(100), tmp_path)
+    assert against_previous(replace(result_samples.run(101), duration_s=30.0), tmp_path).comparison is None
 
 
 def test_no_run_a_broken_one_or_a_stopped_one_is_nothing_to_compare_with(tmp_path):
-    settings = result_samples.settings_for(tmp_path)
-    assert KeptRun(settings, "read-10u").compared(result_samples.run(101)).comparison is None
+    assert against_previous(result_samples.run(101), tmp_path).comparison is None
     (tmp_path / "small-read-10u_summary.json").write_text("{broken")
-    assert KeptRun(settings, "read-10u").compared(result_samples.run(101)).comparison is None
+    assert against_previous(result_samples.run(101), tmp_path).comparison is None
     saved(result_samples.run(100, stopped_early=True), tmp_path)
-    assert KeptRun(settings, "read-10u").compared(result_samples.run(101)).comparison is None
+    assert against_previous(result_samples.run(101), tmp_path).comparison is None
     saved(result_samples.run(100), tmp_path)
-    kept = KeptRun(settings, "read-10u")
-    assert kept.compared(result_samples.run(101, stopped_early=True)).comparison is None
-    assert kept.compared(result_samples.run(101)).comparison is not None
+    assert against_previous(result_samples.run(101, stopped_early=True), tmp_path).comparison is None
+    assert against_previous(result_samples.run(101), tmp_path).comparison is not None
 
 
 @pytest.mark.parametrize("name", ["repeats", "repeated", "comparison", "opening", "warmup_s"])
