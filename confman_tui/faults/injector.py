@@ -125,11 +125,14 @@ class FaultInjector:
             if keep_quorum and (risk := quorum_risk(self.log, kind, node)):
                 raise FaultRefusedError(f"{self.name(node)} was not {DONE[kind]}: {risk}")
             try:
-                return self._apply(kind, node, by, amount)
+                request = self._apply(kind, node, by, amount)
             except FaultRefusedError as error:
                 if kind not in UNDONE_BY:
                     self.log.record(Fault(kind, node, self._clock(), by), str(error))
                 raise
+            if kind in UNDONE_BY:
+                self.log.cycles[-1].may_lose_quorum = not keep_quorum
+            return request
 
     def undo_unconfirmed(self, cycle: FaultCycle) -> None:
         """Undo a pause or isolation that showed no effect: its command may have done half of its job."""

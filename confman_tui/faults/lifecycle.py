@@ -61,6 +61,10 @@ class FaultCycle:
     limits: Limits = Limits()
     was_leader: bool = False
     was_voter: bool = True
+    may_lose_quorum: bool = False
+    """Whether the user asked for the loss of the quorum."""
+    leaderless_s: float | None = None
+    """How long the cluster had been without a working leader when the fault was cut short for that reason."""
     finished_at: float | None = None
     effect_at: float | None = None
     confirmed_by: str = ""

@@ -14,6 +14,7 @@ from confman_tui.settings.fault_kinds import DONE, ENDS_PROCESS, FaultKind
 CHECK = "faults"
 NOT_BACK = "node did not come back"
 NOT_INJECTED = "fault not injected"
+NO_LEADER = "no leader after the fault"
 Remedy = Callable[[FaultCycle], str]
 """Says how to bring back the node of a fault; see `FaultInjector.remedy`."""
 
@@ -41,8 +42,9 @@ def faults_finding(
     recovered = sum(cycle.recovered_at is not None for cycle in cycles)
     requested = len(cycles) + len(skipped)
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.pending}.values()
-    # A missing node comes first: it is usually why later faults were skipped.
-    problems = [(Status.FAILED, NOT_BACK, left_down_text(one, remedy)) for one in left if failed_to_return(one)]
+    # Failures come first: they are usually why later faults were skipped.
+    problems = [(Status.FAILED, NO_LEADER, leaderless_text(one)) for one in cycles if one.leaderless_s is not None]
+    problems += [(Status.FAILED, NOT_BACK, left_down_text(one, remedy)) for one in left if failed_to_return(one)]
     returned = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
     problems += [(Status.FAILED, NOT_BACK, _relapse_text(returned[node], remedy)) for node in down if node in returned]
     missed = [*(no_effect_text(cycle) for cycle in cycles if cycle.effect_at is None), *skipped]
@@ -79,6 +81,12 @@ def _warnings(cycles: Sequence[FaultCycle], elections: Sequence[Election]) -> It
 def failed_to_return(cycle: FaultCycle) -> bool:
     """Whether the node was meant to come back and did not."""
     return cycle.open and bool(cycle.overdue or cycle.undo_problem)
+
+
+def leaderless_text(cycle: FaultCycle) -> str:
+    """Say why a fault was cut short."""
+    outage = f"the cluster had no working leader for {cycle.leaderless_s:.0f} s"
+    return f"{outage} while {cycle.node} was {DONE[cycle.fault.kind]}, so the fault was cut short"
 
 
 def no_return_text(cycle: FaultCycle) -> str:

@@ -83,6 +83,7 @@ class SimulatedHost:
         self.commands: dict[FaultKind, Command] = {FaultKind.STOP: Command(0.1, 0.05)}
         self.events: list[Event] = []
         self.most_down = 0
+        self.open_window = None
         self.observer = SimpleNamespace(sign=lambda reason: None, watch_return=lambda node: None)
         injector = FaultInjector(self.log, cast(Any, self), means, clock=self.now)
         self.tracker = FaultTracker(cast(Any, self), injector, self.returns, self.events.append)
@@ -196,7 +197,7 @@ class SimulatedHost:
             for node in NODES:
                 self._poll(node)
         if self.steps % 20 == 0:
-            self.writes.drain(self.clock)
+            self.open_window = self.writes.drain(self.clock).open_window
             self._record(self.meter.tick(self.clock))
             self.node_returns += self.returns.tick(self.clock)
 

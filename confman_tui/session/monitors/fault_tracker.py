@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.states import ClusterView
@@ -16,10 +17,12 @@ from confman_tui.faults.lifecycle import Change, FaultCycle
 from confman_tui.faults.return_meter import ReturnMeter
 from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
-from confman_tui.settings.fault_kinds import ENDS_PROCESS, HURTING
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, HURTING, UNDONE_BY
 
 COMMAND_LIMIT_S = 60.0
 """More than a command and its effect may take."""
+LEADERLESS_TIMEOUTS = 5
+"""Faults are undone once the cluster has had no working leader for this many of its longest election timeouts."""
 _KEEP_FAST_EVERY_S = 1.0
 """Polling slows down when all looks well, as it does while a slow command is on its way."""
 
@@ -34,6 +37,7 @@ class FaultTracker:
         self._returns = returns
         self._emit = emit
         self._kept_fast_at = 0.0
+        self._leaderless_since: float | None = None
 
     async def expect(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
         """Start polling fast, and prepare a fault on the nodes that ``target`` means at present."""
@@ -69,9 +73,31 @@ class FaultTracker:
         """A poll ended."""
         self.log.observe(view)
         self._report_changes()
+        self._undo_if_leaderless(view)
         if view.at - self._kept_fast_at > _KEEP_FAST_EVERY_S and self.unsettled():
             self._kept_fast_at = view.at
             self._monitor.observer.sign("a fault or a recovery is in progress")
+
+    def _undo_if_leaderless(self, view: ClusterView) -> None:
+        """End an outage that nobody asked for. A leader under which no write succeeds does not count as working."""
+        held = [cycle for cycle in self.log.standing() if cycle.ended_at is None]
+        working = view.leader is not None and self._monitor.open_window is None
+        if working or not held or any(cycle.may_lose_quorum for cycle in held):
+            self._leaderless_since = None
+            return
+        self._leaderless_since = self._leaderless_since or view.at
+        leaderless_s = view.at - self._leaderless_since
+        if leaderless_s < LEADERLESS_TIMEOUTS * held[0].limits.election_timeout_s:
+            return
+        for cycle in held:
+            if cycle.leaderless_s is None:
+                cycle.leaderless_s = leaderless_s
+                # A drill or a schedule fails through its verdict, but a key may be pressed outside any run.
+                code = EXIT_UNAVAILABLE if cycle.fault.by == "you" else EXIT_OK
+                self._emit(NoticeGiven(Level.ERROR, report.leaderless_text(cycle), view.at, code))
+            if cycle.ended_at is None:
+                with suppress(FaultRefusedError):  # its command is still running, or there is no way to undo it
+                    self.cause(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by)
 
     def unsettled(self) -> list[FaultCycle]:
         """The faults whose effect or recovery is still expected."""

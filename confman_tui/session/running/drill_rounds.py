@@ -20,7 +20,7 @@ from confman_tui.faults.fault_log import early_return
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.node_return import NodeReturn
 from confman_tui.faults.quorum import quorum_risk
-from confman_tui.faults.report import failed_to_return, no_effect_text, no_return_text
+from confman_tui.faults.report import failed_to_return, leaderless_text, no_effect_text, no_return_text
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import DrillEnded, DrillRound
@@ -137,7 +137,8 @@ class _Rounds:
         finally:
             await self._undo(cycle)
         back = await self._recovery(cycle)
-        self.halted = cycle.recovered_at is None or (bool(self._plan.members) and not resumed)
+        harmful = cycle.leaderless_s is not None or (bool(self._plan.members) and not resumed)
+        self.halted = harmful or cycle.recovered_at is None
         stall = await self._host.stall_since(cycle.fault.at, wait=not self.halted)
         result = self._result(number, cycle, resumed, back)
         return replace(result, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else result
@@ -196,8 +197,10 @@ class _Rounds:
             lambda: resumed() or host.unfinished() is not None, KEPT_LEADER_S
         ):
             return False
-        if not await self._wait(resumed, plan.recovery_limit_s):
+        if not await self._wait(lambda: resumed() or cycle.leaderless_s is not None, plan.recovery_limit_s):
             self.unrecovered += not host.stopping and (host.writes.last_ack or 0.0) < host.now() - DOWN_S
+            return False
+        if cycle.leaderless_s is not None:
             return False
         if host.election_of(cycle.fault) is not None:
             await self._wait(lambda: election_has("recover90_s"), plan.throughput_limit_s)
@@ -267,6 +270,8 @@ class _Rounds:
             if election is None or not too_uncertain(election):
                 return ""
             return f"too few writes to measure: the downtime is known only to ± {election.write_uncertainty_s:.1f} s"
+        if cycle.leaderless_s is not None:
+            return leaderless_text(cycle)
         if self._host.stopping:
             return "stopped"
         if cycle.effect_at is None:

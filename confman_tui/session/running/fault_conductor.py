@@ -130,6 +130,7 @@ class FaultConductor:
     # -- injecting
 
     async def _inject(self, step: FaultStep, kind: FaultKind) -> None:
+        self._halted = self._halted or any(cycle.leaderless_s is not None for cycle in self._faults.cycles)
         if self._halted:
             self._missed(kind, "", step, step.at_s, "the schedule was halted to keep the quorum")
             return
@@ -165,6 +166,9 @@ class FaultConductor:
 
     def _accident(self, step: FaultStep, kind: FaultKind, node: str) -> str:
         """Why the fault would remove the quorum although the schedule does not ask for that; empty if it would not."""
+        return "" if self._asks_for_quorum_loss(step, node) else quorum_risk(self._log, kind, node)
+
+    def _asks_for_quorum_loss(self, step: FaultStep, node: str) -> bool:
         membership = self._log.view.membership
         overlapping = {
             held.cycle.node
@@ -172,8 +176,7 @@ class FaultConductor:
             if held.cycle.standing and held.cycle.fault.kind in AWAY and held.planned_end_s > step.at_s
         }
         planned_left = len(membership.voters) - membership.votes({*overlapping, node})
-        asked = step.target == MAJORITY or (overlapping and planned_left < membership.quorum)
-        return "" if asked else quorum_risk(self._log, kind, node)
+        return step.target == MAJORITY or (bool(overlapping) and planned_left < membership.quorum)
 
     def _resolve(self, step: FaultStep) -> list[str]:
         """The nodes that a target means at present."""
@@ -195,8 +198,9 @@ class FaultConductor:
 
     def _request(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float) -> bool:
         amount = step.amount if kind is step.kind else None
+        keep_quorum = not self._asks_for_quorum_loss(step, node)
         try:
-            request = self._tracker.cause(kind, node, BY_SCHEDULE, amount, keep_quorum=False)  # see `_accident`
+            request = self._tracker.cause(kind, node, BY_SCHEDULE, amount, keep_quorum=keep_quorum)
         except FaultRefusedError as error:
             self._missed(kind, node, step, planned_s, str(error))
             return False

@@ -36,6 +36,11 @@ class RunFaults:
         self._planned: dict[Fault, tuple[FaultStep, float]] = {}
         self._missed: list[tuple[float, FaultKind, str, FaultStep, float, str]] = []
 
+    @property
+    def cycles(self) -> list[FaultCycle]:
+        """The faults that were requested during the run."""
+        return self._injector.log.cycles[self._first_cycle :]
+
     def planned(self, request: Fault, step: FaultStep, planned_s: float) -> None:
         """Note the step that made a request, and its planned offset."""
         self._planned[request] = (step, planned_s)
@@ -48,8 +53,7 @@ class RunFaults:
 
     def finding(self, elections: Sequence[Election]) -> Finding | None:
         """Whether each fault happened and each node came back; None without faults."""
-        log = self._injector.log
-        cycles = log.cycles[self._first_cycle :]
+        log, cycles = self._injector.log, self.cycles
         for cycle in cycles:
             cycle.in_verdict = failed_to_return(cycle)
         return faults_finding(cycles, self.skipped, elections, self._injector.remedy, self.ended, log.down())
@@ -57,13 +61,13 @@ class RunFaults:
     def other_nodes_down(self) -> list[str]:
         """The nodes that are down and that `finding` does not name: by member name, or else by URL."""
         log = self._injector.log
-        hit = {cycle.node for cycle in log.cycles[self._first_cycle :] if cycle.recovered_at is not None}
+        hit = {cycle.node for cycle in self.cycles if cycle.recovered_at is not None}
         return [log.member_name(node) or node for node in log.down() if node not in hit]
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
         """All requests in order; ``began``: when the run's first users started, if that was not noted."""
         origin, log = began if self.began is None else self.began, self._injector.log
-        cycles = {cycle.fault: cycle for cycle in log.cycles[self._first_cycle :]}
+        cycles = {cycle.fault: cycle for cycle in self.cycles}
         found = [self._result(one, cycles.get(one), origin) for one in log.requests[self._first_request :]]
         found += [
             RunFault(kind, node, at - origin, BY_SCHEDULE, step.amount, str(step), planned_s, why)

@@ -166,14 +166,20 @@ async def test_a_stop_ends_the_wait_for_a_node():
     assert ended.exit_code == 0
 
 
-async def test_writes_that_never_come_back_break_every_limit():
-    host = SimulatedHost()
-    host.outages = lambda number: 1e9
-    ended = await run_rounds(await warmed(host), replace(PLAN, rounds=1))
-    assert not ended.rounds[0].judged
-    assert "no write was acknowledged within 60 s" in ended.rounds[0].reason
+@pytest.mark.parametrize("plan", [PLAN, replace(PLAN, kind=FaultKind.PAUSE), replace(PLAN, kind=FaultKind.STOP)])
+async def test_a_fault_is_undone_after_five_election_timeouts_without_a_leader(plan):
+    host = await warmed(SimulatedHost(outage_s=20.0))
+    ended = await run_rounds(host, plan)
+    fault, undo = host.log.requests
+    assert undo.at - fault.at == pytest.approx(15.0, abs=0.5)
+    assert "no working leader for 15 s" in ended.rounds[0].reason
     assert ended.rounds[0].election is not None
-    assert ended.exit_code == 4
+    assert (str(verdict_of(ended)), ended.exit_code) == ("failed: no leader after the fault", 4)
+
+
+async def test_a_slow_election_is_not_cut_short():
+    ended = await run_rounds(await warmed(SimulatedHost(outage_s=14.0)), PLAN)
+    assert str(verdict_of(ended)) == "passed"
 
 
 async def test_a_leader_that_is_kept_with_worse_links_is_no_outage():

@@ -205,3 +205,24 @@ def test_another_node_that_crashes_is_not_blamed_on_the_fault():
     host.due.append((1010.0, lambda: host.apply(FaultKind.KILL, C)))
     finding, _ = conducted("kill node:2 @1s for 1s", host)
     assert (finding.status, faults.other_nodes_down()) == (Status.PASSED, [C])
+
+
+def test_an_outage_that_was_not_asked_for_is_cut_short_and_halts_the_schedule():
+    finding, records = conducted("kill leader @1s for 30s; pause leader @35s for 1s", SimulatedHost(20.0), 40.0)
+    assert timeline(records) == [(1.0, "kill", A), (pytest.approx(16.0, abs=0.3), "restart", A)]
+    assert (finding.status, finding.exit_code, finding.brief) == (Status.FAILED, 4, "no leader after the fault")
+
+
+@pytest.mark.parametrize("schedule", ["kill majority @1s for 30s", "kill node:1 @1s for 30s; kill node:2 @3s for 28s"])
+def test_an_outage_that_was_asked_for_lasts_as_long_as_planned(schedule):
+    finding, records = conducted(schedule, SimulatedHost(), 40.0)
+    assert [at for at, kind, _ in timeline(records) if kind == "restart"] == [31.0, 31.0]
+    assert finding.status is Status.PASSED
+
+
+def test_a_leader_under_which_no_write_succeeds_does_not_count():
+    host = SimulatedHost()
+    host.due.append((1002.0, lambda: setattr(host.writes, "acknowledged", lambda *_: None)))
+    finding, records = conducted("kill follower @1s for 30s", host, 40.0)
+    assert timeline(records)[1][0] < 18.0
+    assert finding.brief == "no leader after the fault"
