@@ -39,11 +39,6 @@ def state_dir() -> Path:
     return platformdirs.user_state_path(APP, appauthor=False)
 
 
-def cache_dir() -> Path:
-    """For data that may be deleted at any time."""
-    return platformdirs.user_cache_path(APP, appauthor=False)
-
-
 def runtime_dir() -> Path:
     """For locks, which must not outlive the login. Without such a folder on the system, they are kept with the state:
     also if the variable came from another user's login, as after ``su``."""

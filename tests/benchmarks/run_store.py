@@ -18,9 +18,7 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from confman_tui.results.store.index import FILE
 from confman_tui.results.store.latency_log import LatencyLog
-from confman_tui.results.store.run_folder import RUNS
 from confman_tui.results.store.run_store import RunStore
 from tests.support.kept_runs import kept
 from tests.support.result_samples import START
@@ -30,26 +28,18 @@ TIMES = 5
 
 
 def opening(runs: int) -> float:
-    """Median seconds from nothing to the list of all runs, by an index that is there; prints also without one."""
+    """Median seconds from nothing to the list of all runs."""
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         for number in range(runs):
             kept(folder, number)
-        found = {}
-        for what in ("index there", "index made anew"):
-            took: list[float] = []
-            for _ in range(TIMES):
-                if what == "index made anew":
-                    (folder / RUNS / FILE).unlink(missing_ok=True)
-                elif not took:
-                    RunStore(folder).runs()
-                began = time.perf_counter()
-                assert len(RunStore(folder).runs()) == runs
-                took.append(time.perf_counter() - began)
-            found[what] = statistics.median(took)
-            each = " ".join(f"{seconds:.3f}" for seconds in took)
-            print(f"  {runs:,} runs, {what}: {found[what]:.3f} s ({each})")
-    return found["index there"]
+        took = []
+        for _ in range(TIMES):
+            began = time.perf_counter()
+            assert len(RunStore(folder).runs()) == runs
+            took.append(time.perf_counter() - began)
+    print(f"  {runs:,} runs: {' '.join(f'{seconds:.3f}' for seconds in took)} s")
+    return statistics.median(took)
 
 
 def latencies(rate: int, chance: random.Random) -> Counter[int]:

@@ -12,12 +12,11 @@ from confman_tui.core.errors import UsageError
 
 @pytest.mark.skipif(sys.platform != "linux", reason="XDG's variables count on Linux")
 def test_each_kind_of_file_has_the_folder_that_its_variable_names(tmp_path, monkeypatch):
-    for kind in ("config", "state", "cache", "runtime"):
+    for kind in ("config", "state", "runtime"):
         variable = "XDG_RUNTIME_DIR" if kind == "runtime" else f"XDG_{kind.upper()}_HOME"
         monkeypatch.setenv(variable, str(tmp_path / kind))
     assert paths.config_file() == tmp_path / "config" / "confman-tui" / "config.toml"
     assert paths.log_file().parent == paths.theme_file().parent == tmp_path / "state" / "confman-tui"
-    assert paths.cache_dir() == tmp_path / "cache" / "confman-tui"
     assert paths.runtime_dir() == tmp_path / "runtime" / "confman-tui"
     monkeypatch.delenv("XDG_RUNTIME_DIR")
     assert paths.runtime_dir() == paths.state_dir()

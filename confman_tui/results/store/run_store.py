@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -23,8 +23,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.store.early_results import take_in
 from confman_tui.results.store.families import Families, distinct
-from confman_tui.results.store.index import Indexed, indexed
-from confman_tui.results.store.manifest import Manifest, read_manifest, write_manifest
+from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest, write_manifest
 from confman_tui.results.store.measured import judged
 from confman_tui.results.store.run_folder import RUNS
 
@@ -53,13 +52,13 @@ class StoredRun:
         Raises:
             ResultsError: the run has no such file.
         """
-        with contextlib.suppress(OSError):
-            names = sorted(name for name in os.listdir(self.folder) if not name.startswith("."))  # noqa: PTH208
-            for wanted in (kind, f"{kind}.part"):
+        names = _file_names(self.folder) or []
+        for wanted in (kind, f"{kind}.part"):
+            with contextlib.suppress(OSError):
                 if wanted in names and (self.folder / wanted).is_file():
                     return self.folder / wanted
-                if found := [name for separator in "_-" for name in names if name.endswith(separator + wanted)]:
-                    return self.folder / found[0]
+            if found := [name for separator in "_-" for name in names if name.endswith(separator + wanted)]:
+                return self.folder / found[0]
         raise ResultsError(f"{self.folder} holds no {kind}")
 
     def result(self) -> ScenarioResult | None:
@@ -141,7 +140,8 @@ class RunStore:
     output_dir: Path
     problems: tuple[str, ...] = ()
     """Damage found by the last reading, one sentence each; other runs are not affected."""
-    _read: Callable[[Path], Manifest] = field(default=read_judged, repr=False)
+    damaged: dict[str, str] = field(default_factory=dict)
+    """The sentences of ``problems`` that say why a manifest can't be read, by the run's id."""
 
     @property
     def folder(self) -> Path:
@@ -164,24 +164,33 @@ class RunStore:
         names = (scenario,) if isinstance(scenario, str) else tuple(scenario or ())
         fitting = [
             one
-            for one in self._indexed().manifests
+            for one in self._read_manifests()
             if (not names or one.scenario in names or one.of_scenario in names or one.kind in names)
             and (since is None or one.started >= since)
             and (label is None or one.label == label)
         ]
         return tuple(sorted(fitting, key=_age, reverse=True))
 
-    def _indexed(self) -> Indexed:
+    def _read_manifests(self) -> list[Manifest]:
         if not self.output_dir.is_dir():
             what = "is a file; it must be a folder" if self.output_dir.exists() else "is not there"
             raise ResultsError(f"--output-dir: {self.output_dir} {what}")
-        problems = list(take_in(self.output_dir))
-        found = indexed(self.folder, self._read)
-        originals = {one.origin: one.id for one in distinct(found.manifests)}
-        copies = sorted(one.id for one in found.manifests if originals[one.origin] != one.id)
+        problems, manifests, damaged = list(take_in(self.output_dir)), list[Manifest](), dict[str, str]()
+        for folder in _subfolders(self.folder):
+            names = _file_names(folder)  # none in a folder that another program is just creating or removing
+            if names and FILE_NAME not in names:
+                problems.append(f"{folder} holds no {FILE_NAME}, so the run is left out")
+            elif names != []:
+                try:
+                    manifests.append(read_judged(folder))
+                except ResultsError as error:
+                    if names is None or (folder / FILE_NAME).exists():
+                        damaged[folder.name] = str(error)
+        originals = {one.origin: one.id for one in distinct(manifests)}
+        copies = [one.id for one in manifests if originals[one.origin] != one.id]
         problems += [f"{id} is a copy of another run, and is not compared beside it" for id in copies]
-        self.problems = (*problems, *found.problems)
-        return found
+        self.problems, self.damaged = (*problems, *damaged.values()), damaged
+        return manifests
 
     def find(self, text: str) -> StoredRun:
         """The run with this id, which may be shortened as long as it is unique; ``latest`` is the newest run.
@@ -192,7 +201,9 @@ class RunStore:
             UsageError: no run or several match; names them.
             ResultsError: the folder can't be read.
         """
-        runs = self.runs()
+        return self._find_among(self.runs(), text)
+
+    def _find_among(self, runs: Sequence[Manifest], text: str) -> StoredRun:
         if not runs:
             raise UsageError(
                 f"no runs are saved in {self.output_dir}; a run with --headless or in the TUI creates some"
@@ -255,9 +266,11 @@ class RunStore:
             UsageError: an id fits none or several, or the run is under way.
         """
         found: dict[str, StoredRun] = {}
+        runs = self.runs()
+        families = Families(runs)
         for text in ids:
-            run = self.find(text)
-            for one in (run, *self.steps(run)):
+            run = self._find_among(runs, text)
+            for one in (run, *map(self._stored, families.steps(run.manifest))):
                 if is_under_way(one.manifest):
                     raise UsageError(f"{one.id} is in progress: stop it first")
                 found[one.id] = one
@@ -282,6 +295,26 @@ class RunStore:
         for id in gone:
             _remove(self.folder / id)
         return tuple(gone)
+
+
+def _subfolders(folder: Path) -> list[Path]:
+    try:
+        with os.scandir(folder) as entries:
+            return [folder / name for name in sorted(entry.name for entry in entries if entry.is_dir())]
+    except FileNotFoundError:
+        return []
+    except OSError as error:
+        raise ResultsError(f"{folder} can't be read: {os_error_text(error)}") from error
+
+
+def _file_names(folder: Path) -> list[str] | None:
+    """Return the sorted names of the visible files; None if the folder exists but can't be listed."""
+    try:
+        return sorted(name for name in os.listdir(folder) if not name.startswith("."))  # noqa: PTH208 (faster)
+    except FileNotFoundError:
+        return []
+    except OSError:
+        return None
 
 
 def _age(one: Manifest) -> tuple[float, str]:

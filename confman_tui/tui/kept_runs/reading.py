@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import os
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -64,23 +63,9 @@ def listing(store: RunStore) -> Listing:
     if not store.output_dir.exists():
         return Listing(())  # no run was kept yet
     manifests = store.runs()
-    damaged, problems = _damaged(store)
     rows = [RunRow(one.id, one, under_way=not one.complete and is_under_way(one)) for one in manifests]
-    return Listing((*rows, *damaged), problems)
-
-
-def _damaged(store: RunStore) -> tuple[list[RunRow], tuple[str, ...]]:
-    """Sort the problems of the last reading: a row for each damaged folder, and the remaining problems."""
-    rows: list[RunRow] = []
-    others: list[str] = []
-    within = f"{store.folder}{os.sep}"
-    for problem in store.problems:
-        id, separator, _ = problem.removeprefix(within).partition(os.sep)
-        if problem.startswith(within) and separator and (store.folder / id).is_dir():
-            rows.append(RunRow(id, None, problem))
-        else:
-            others.append(problem)
-    return rows, tuple(others)
+    rows += [RunRow(id, None, problem) for id, problem in store.damaged.items()]
+    return Listing(tuple(rows), tuple(problem for problem in store.problems if problem not in store.damaged.values()))
 
 
 def opened(stored: StoredRun) -> OpenedRun:

@@ -1,9 +1,7 @@
-"""The kept runs of a folder: listed, found, labelled, removed; the index of them, and what damages it."""
+"""The kept runs of a folder: listed, found, labelled, removed, damaged."""
 
 import multiprocessing
 import os
-import shutil
-import sqlite3
 import subprocess
 import sys
 import threading
@@ -15,23 +13,11 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.store.index import FILE
-from confman_tui.results.store.manifest import FILE_NAME, SCHEMA_VERSION, read_manifest
+from confman_tui.results.store.manifest import FILE_NAME
 from confman_tui.results.store.run_folder import RUNS, RunFolder
 from confman_tui.results.store.run_store import RunStore
 from tests.support import result_samples
 from tests.support.kept_runs import HOUR_S, kept, manifest
-
-
-class Reads:
-    """Reads manifests and counts them."""
-
-    def __init__(self):
-        self.count = 0
-
-    def __call__(self, folder):
-        self.count += 1
-        return read_manifest(folder)
 
 
 def test_newest_first_and_what_fits(tmp_path):
@@ -152,74 +138,16 @@ def test_a_run_that_is_under_way_stays(tmp_path):
     assert len(store.runs()) == 2, "nothing is removed then"
 
 
-# -- the index
+# -- damage
 
 
-def test_each_run_is_read_once(tmp_path):
-    """What takes time for thousands of runs is the reading of their files."""
-    folders = [kept(tmp_path, number) for number in range(20)]
-    reads = Reads()
-
-    def store():
-        return RunStore(tmp_path, _read=reads)
-
-    assert len(store().runs()) == 20
-    assert reads.count == 20
-    assert len(store().runs()) == 20
-    assert reads.count == 20, "another program's first look reads none"
-    folders[3].update(label="changed")
-    kept(tmp_path, 30)
-    shutil.rmtree(folders[4].path)
-    assert [one.id for one in store().runs(label="changed")] == [folders[3].id]
-    assert len(store().runs()) == 20
-    assert reads.count == 22, "the changed one and the new one"
-
-
-def test_an_index_that_is_deleted_is_made_anew(tmp_path):
-    for number in range(3):
-        kept(tmp_path, number)
+def test_the_index_of_an_earlier_release_is_ignored(tmp_path):
+    run, index = kept(tmp_path), tmp_path / RUNS / "index.sqlite"
+    index.write_bytes(b"any content")
     store = RunStore(tmp_path)
-    before = store.runs()
-    (tmp_path / RUNS / FILE).unlink()
-    assert store.runs() == before
+    assert [one.id for one in store.runs()] == [run.id]
     assert store.problems == ()
-    assert (tmp_path / RUNS / FILE).exists()
-
-
-@pytest.mark.parametrize("damage", ["rubbish", "pages", "tables", "rows"])
-def test_a_damaged_index_is_reported_and_rebuilt(tmp_path, damage):
-    for number in range(60):
-        kept(tmp_path, number)
-    store, path = RunStore(tmp_path), tmp_path / RUNS / FILE
-    before = store.runs()
-    if damage == "rubbish":
-        path.write_bytes(b"no database at all " * 500)
-    elif damage == "pages":
-        held = path.read_bytes()
-        path.write_bytes(held[:4096] + b"\xff" * (len(held) - 4096))
-    else:
-        change = "ALTER TABLE runs RENAME TO walks" if damage == "tables" else "UPDATE runs SET manifest = 'x{'"
-        with sqlite3.connect(path) as database:
-            database.execute(change)
-        database.close()
-    assert store.runs() == before
-    assert damage == "rows" or "was damaged, so it is rebuilt" in store.problems[0]
-    assert store.runs() == before
-    assert store.problems == ()
-
-
-def test_a_newer_programs_index_is_left_alone(tmp_path):
-    kept(tmp_path)
-    store, path = RunStore(tmp_path), tmp_path / RUNS / FILE
-    store.runs()
-    with sqlite3.connect(path) as database:
-        database.execute("UPDATE meta SET schema_version = 99")
-        database.execute("DROP TABLE runs")
-    database.close()
-    assert len(store.runs()) == 1
-    with sqlite3.connect(path) as database:
-        assert database.execute("SELECT schema_version FROM meta").fetchone() == (99,)
-    database.close()
+    assert index.read_bytes() == b"any content"
 
 
 def test_a_damaged_run_is_reported_and_the_others_work(tmp_path):
@@ -231,15 +159,7 @@ def test_a_damaged_run_is_reported_and_the_others_work(tmp_path):
     for _ in range(2):
         assert [one.id for one in store.runs()] == [good.id]
         assert store.problems == (f"{bad.path / FILE_NAME} is broken, so the run is left out",)
-
-
-def test_a_run_of_a_newer_version_is_read_from_its_folder_each_time(tmp_path):
-    """A newer program that finds this one's index must not take what was understood here for all that there is."""
-    kept(tmp_path, 0, schema_version=SCHEMA_VERSION + 1)
-    reads = Reads()
-    for _ in range(2):
-        assert RunStore(tmp_path, _read=reads).runs()[0].newer
-    assert reads.count == 2
+        assert store.damaged == {bad.id: store.problems[0]}
 
 
 def _work(folder, number, times):
@@ -292,14 +212,11 @@ for change in (lambda: store.label("latest", "x"), lambda: store.remove(["latest
 
 @pytest.mark.heavy
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
-@pytest.mark.parametrize("indexed", [True, False])
-def test_in_a_folder_that_is_read_only_reading_works(indexed):
+def test_in_a_folder_that_is_read_only_reading_works():
     with TemporaryDirectory() as name:
         folder = Path(name)
         folder.chmod(0o755)
         one = kept(folder)
-        if indexed:
-            RunStore(folder).runs()
         line = [sys.executable, "-c", _READ_ONLY, name]
         done = subprocess.run(line, capture_output=True, text=True, check=True, env=dict(os.environ))
         said = done.stdout.splitlines()
