@@ -109,14 +109,17 @@ class Capacity:
         return max((at for at, one in enumerate(self.trials) if (one.rate, one.outcome) == best), default=None)
 
     @property
+    def short_sentence(self) -> str:
+        """``sustains 1,240 writes/s at p99 < 50 ms``."""
+        if (rps := self.rps) is None:
+            return f"no rate was sustained at {self.objective}"
+        return f"sustains {'at least ' * self.at_least}{rps:,} {self.unit} at {self.objective}"
+
+    @property
     def sentence(self) -> str:
         """``sustains 1,240 writes/s at p99 < 50 ms; 1,360 does not``."""
         rps, failing = self.rps, self.failing
-        if rps is None:
-            parts = [f"no rate was sustained at {self.objective}"]
-        else:
-            once = "" if self.confirmed else " (not confirmed)"
-            parts = [f"sustains {'at least ' * self.at_least}{rps:,} {self.unit} at {self.objective}{once}"]
+        parts = [self.short_sentence + " (not confirmed)" * (rps is not None and not self.confirmed)]
         if failing is None:
             pass
         elif failing.outcome is TrialOutcome.GENERATOR:

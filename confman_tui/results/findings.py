@@ -31,6 +31,11 @@ def findings_of(*ended: Ended) -> tuple[Finding, ...]:
     return (*(replace(one, evidence=stored.pop(one.check, one).evidence) for one in derived), *stored.values())
 
 
+def has_unexplained_reads(*ended: Ended) -> bool:
+    """Whether the reads check found any of these runs not linearizable."""
+    return any(run.reads_verdict and run.reads_verdict.unexplained for one in ended for run in _runs(one))
+
+
 def _runs(ended: Ended) -> Sequence[ScenarioResult | DrillEnded]:
     return [run for point in ended.points for run in point.results] if isinstance(ended, Series) else [ended]
 

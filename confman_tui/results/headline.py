@@ -5,18 +5,22 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
+from confman_tui.checks.client_stall import ClientStall
+from confman_tui.checks.counters import CHECK as COUNTERS
+from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.core.errors import EXIT_OK, ExitReason
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.findings import findings_of
+from confman_tui.results.findings import findings_of, has_unexplained_reads
 from confman_tui.results.formatting import milliseconds, rate, seconds
+from confman_tui.results.headline_metric import HeadlineMetric, Topic
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
-from confman_tui.results.statistics.drill_rounds import summary_of
+from confman_tui.results.statistics.drill_rounds import drill_metrics
 from confman_tui.results.statistics.repeats import added_verdicts, runs_of, typical
 from confman_tui.results.tables.model import Tone
-from confman_tui.results.tables.series_table import verdict_of as shape_of
+from confman_tui.results.tables.series_table import series_metrics
 from confman_tui.results.verdict import State, Verdict, in_order, label_of, verdict_of
 from confman_tui.settings.fault_kinds import DONE
 
@@ -26,6 +30,7 @@ TONES: dict[State, Tone] = {
     State.MARKED: "warn",
     State.NOT_JUDGED: "warn",
 }
+_TOPIC_OF_CHECK = {DOWNTIME: Topic.DOWNTIME, COUNTERS: Topic.LOST_WRITES}
 _BY = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
 
 
@@ -49,61 +54,72 @@ def overall_headline(results: Sequence[ScenarioResult], others: Sequence[ExitRea
     runs = [run for one in results for run in runs_of(one)]
     if failures := sum(run.failures for run in runs):
         said.append(f"{failures:,} of {sum(run.requests for run in runs):,} requests failed")
-    said += [*_totals(list(results)), *_violations(verdict, *results)]
-    return f"{opening(verdict).removesuffix(')') + f' in {names})' if names else opening(verdict)}: {', '.join(said)}"
+    said += [one.text for one in (*_totals(list(results)), *_violations(verdict, *results))]
+    return f"{opening(verdict, names)}: {', '.join(said)}"
 
 
-def opening(verdict: Verdict) -> str:
-    """``passed``, ``failed (threshold failed)``."""
+def opening(verdict: Verdict, scenarios: str = "") -> str:
+    """``passed``, ``failed (threshold failed)``, ``failed (threshold failed in write-10u)``."""
     state = label_of(verdict.state.value)
-    return f"{state} ({label_of(verdict.why)})" if verdict.why else state
+    return f"{state} ({label_of(verdict.why)}{f' in {scenarios}' if scenarios else ''})" if verdict.why else state
 
 
 def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
-    """The figures that matter most, in words."""
+    """The texts of `headline_metrics`."""
+    return (metric.text for metric in headline_metrics(ended))
+
+
+def headline_metrics(ended: ScenarioResult | DrillEnded | Series) -> Iterator[HeadlineMetric]:
+    """Yield the results that matter most, in the order in which they are shown."""
     match ended:
         case ScenarioResult():
-            yield f"{rate(typical(ended, 'rps') or ended.outcome.rps)} req/s"
+            yield HeadlineMetric(Topic.THROUGHPUT, f"{rate(typical(ended, 'rps') or ended.outcome.rps)} req/s")
             if (p99 := typical(ended, "p99_us")) is not None:
-                yield f"p99 {milliseconds(p99)} ms"
+                yield HeadlineMetric(Topic.P99, f"p99 {milliseconds(p99)} ms")
             if len(ended.repeats) > 1:
-                yield f"medians of {len(ended.repeats)} runs"
+                yield HeadlineMetric(Topic.OTHER, f"medians of {len(ended.repeats)} runs")
             if failures := sum(run.failures for run in runs_of(ended)):
                 requests = sum(run.requests for run in runs_of(ended))
-                yield f"{failures:,} of {requests:,} requests failed" + " in all runs" * (len(ended.repeats) > 1)
+                yield _failures(failures, requests, " in all runs" * (len(ended.repeats) > 1))
             yield from _unrest(ended)
             yield from _stall([ended])
             yield from _kept(ended.verification)
         case DrillEnded():
-            yield from summary_of(ended.rounds)
-            yield from [str(ended.stall)] if ended.stall else []
+            yield from drill_metrics(ended.rounds)
+            yield from [_stall_metric(ended.stall)] if ended.stall else []
             if ended.rolling or ended.failures:
-                yield f"{ended.failures:,} of {ended.requests:,} requests failed"
+                yield _failures(ended.failures, ended.requests)
             yield from _kept(ended.verification)
-        case Series(capacity=found) if found is not None:
-            yield found.sentence
         case Series():
-            yield from shape_of(ended)
-            yield from _totals([result for point in ended.points for result in point.results])
+            yield from series_metrics(ended)
+            if ended.capacity is None:
+                yield from _totals([result for point in ended.points for result in point.results])
     yield from _violations(verdict_of(ended), ended)
 
 
-def _totals(results: list[ScenarioResult]) -> Iterator[str]:
+def _failures(failures: int, requests: int, scope: str = "") -> HeadlineMetric:
+    text = f"{failures:,} of {requests:,} requests failed{scope}"
+    return HeadlineMetric(Topic.OTHER, text, f"{failures:,} failed{scope}")
+
+
+def _totals(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
     if outages := [outage.seconds for result in results for outage in result.outages]:
-        yield f"write downtime max {seconds(max(outages))}"
+        yield HeadlineMetric(Topic.DOWNTIME, f"write downtime max {seconds(max(outages))}")
     yield from _stall(results)
     yield from _kept(added_verdicts(one.verification for one in results))
 
 
-def _unrest(result: ScenarioResult) -> Iterator[str]:
+def _unrest(result: ScenarioResult) -> Iterator[HeadlineMetric]:
     held = [one for one in result.elections if not one.stalled]
     if held:
         counts = Counter(map(_cause, held))
         causes = ", ".join(f"{count} " * (len(counts) > 1) + cause for cause, count in counts.items())
-        yield f"{len(held)} election{'s' * (len(held) != 1)} ({causes})"
+        elections = f"{len(held)} election{'s' * (len(held) != 1)}"
+        yield HeadlineMetric.with_detail(Topic.ELECTIONS, elections, f" ({causes})")
     gaps = [one.seconds for one in result.outages]
     if gaps:
-        yield f"{seconds(max(gaps))} write downtime" + f" (longest of {len(gaps)})" * (len(gaps) > 1)
+        among = f" (longest of {len(gaps)})" * (len(gaps) > 1)
+        yield HeadlineMetric.with_detail(Topic.DOWNTIME, f"{seconds(max(gaps))} write downtime", among)
 
 
 def _cause(election: Election) -> str:
@@ -113,30 +129,36 @@ def _cause(election: Election) -> str:
     return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else cause.words
 
 
-def _violations(verdict: Verdict, *ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
+def _violations(verdict: Verdict, *ended: ScenarioResult | DrillEnded | Series) -> Iterator[HeadlineMetric]:
     """What the checks found besides the verdict's first reason, which must not hide it."""
     for finding in findings_of(*ended):
         if finding.brief and finding.brief == verdict.why:
             continue
-        if finding.check == READS and finding.summary.startswith("not linearizable"):
-            yield "reads not linearizable"
+        if finding.check == READS and has_unexplained_reads(*ended):
+            yield HeadlineMetric(Topic.LINEARIZABILITY, "reads not linearizable")
         elif finding.exit_code and finding.brief and finding.check != DURABILITY:
-            yield label_of(finding.brief)
+            yield HeadlineMetric(_TOPIC_OF_CHECK.get(finding.check, Topic.OTHER), label_of(finding.brief))
 
 
-def _kept(verification: Verification | None) -> Iterator[str]:
+def _kept(verification: Verification | None) -> Iterator[HeadlineMetric]:
     v = verification
     if v is None or not v.asked or not v.acknowledged:
         return
     if v.judged or v.failed:
-        yield f"{v.lost:,} of {v.acknowledged:,} acknowledged writes lost"
-        yield from (f"{count:,} {word}" for count, word in ((v.diverged, "diverged"), (v.phantom, "phantom")) if count)
+        text = f"{v.lost:,} of {v.acknowledged:,} acknowledged writes lost"
+        yield HeadlineMetric(Topic.LOST_WRITES, text, f"{v.lost:,} lost")
+        others = {"diverged": v.diverged, "phantom": v.phantom}
+        yield from (HeadlineMetric(Topic.OTHER, f"{count:,} {word}") for word, count in others.items() if count)
     else:
-        yield f"{v.acknowledged:,} acknowledged writes not verified"
+        yield HeadlineMetric(Topic.OTHER, f"{v.acknowledged:,} acknowledged writes not verified")
 
 
-def _stall(results: list[ScenarioResult]) -> Iterator[str]:
+def _stall(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
     if stalls := [result.stall for result in results if result.stall]:
         if any(result.outcome.writes_ok for result in results) and not any(result.outages for result in results):
-            yield "no write downtime"
-        yield str(max(stalls))
+            yield HeadlineMetric(Topic.DOWNTIME, "no write downtime")
+        yield _stall_metric(max(stalls))
+
+
+def _stall_metric(stall: ClientStall) -> HeadlineMetric:
+    return HeadlineMetric(Topic.CLIENT_STALL, str(stall), str(stall._replace(users=0)))

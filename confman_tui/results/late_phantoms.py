@@ -19,10 +19,14 @@ def step_stem(kind: SeriesKind, scenario: str, value: int) -> str:
 
 def late_words(run: str, keys: Sequence[BrokenKey]) -> str:
     """A sentence about late phantoms."""
+    return f"{run}: {_late_keys_text(keys)}"
+
+
+def _late_keys_text(keys: Sequence[BrokenKey]) -> str:
     count = len(keys)
     some = "1 refused write is" if count == 1 else f"{count:,} refused writes are"
     more = f" and {count - 1:,} more" if count > 1 else ""
-    return f"{run}: {some} present, applied late: {keys[0].key}{more}"
+    return f"{some} present, applied late: {keys[0].key}{more}"
 
 
 def late_reason(run: str, keys: Sequence[BrokenKey]) -> ExitReason:
@@ -74,6 +78,6 @@ def drill_with_late(ended: DrillEnded, keys: Sequence[BrokenKey]) -> DrillEnded:
         ended,
         verification=verification,
         thresholds=judged_again(ended.thresholds, verification),
-        verdict=f"{ended.verdict.rstrip('.')}; {reason.text.removeprefix('drill: ')}",
+        verdict=f"{ended.verdict.rstrip('.')}; {_late_keys_text(keys)}",
         reasons=(*ended.reasons, reason),
     )

@@ -49,6 +49,7 @@ BOUND = "generator-bound"
 """Of a run whose limit was this program or its machine."""
 THRESHOLD_FAILED = "threshold broken"
 NO_SUCCESS = "no request succeeded"
+STOPPED_EARLY = "stopped early"
 NO_ROUND = "no round checked"
 _SAVED_WORDS = {
     "no round could be judged": NO_ROUND,
@@ -155,7 +156,7 @@ def _of_run(result: ScenarioResult) -> Iterator[ExitReason]:
         code = EXIT_GENERATOR_BOUND if result.strict else EXIT_OK
         yield ExitReason(code, f"the generator was the limit: {bound.reason}", BOUND)
     if outcome.stopped_early and not result.aborted and not result.troubles:
-        yield ExitReason(EXIT_OK, f"stopped early, after {result.duration_s:.1f} s", "stopped early")
+        yield ExitReason(EXIT_OK, f"stopped early, after {result.duration_s:.1f} s", STOPPED_EARLY)
 
 
 def of_writes(verification: Verification) -> Iterator[ExitReason]:
@@ -179,7 +180,7 @@ def of_capacity(series: Series, found: Capacity) -> Iterator[ExitReason]:
     elif found.generator_bound:
         yield ExitReason(EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK, found.sentence, BOUND)
     elif found.cut_short:
-        yield ExitReason(EXIT_OK, found.cut_short, "stopped early" if series.stopped_early else "limit not found")
+        yield ExitReason(EXIT_OK, found.cut_short, STOPPED_EARLY if series.stopped_early else "limit not found")
 
 
 def _of_series(series: Series) -> Iterator[ExitReason]:
@@ -191,7 +192,7 @@ def _of_series(series: Series) -> Iterator[ExitReason]:
         yield from of_capacity(series, series.capacity)
     elif series.stopped_early:
         yield ExitReason(
-            EXIT_OK, f"stopped early, after {len(series.points)} of {len(series.wanted)} steps", "stopped early"
+            EXIT_OK, f"stopped early, after {len(series.points)} of {len(series.wanted)} steps", STOPPED_EARLY
         )
 
 

@@ -2,36 +2,21 @@
 
 from __future__ import annotations
 
-import re
-
-from confman_tui.results.headline import TONES, figures_of, headline, opening
+from confman_tui.results.headline import TONES, headline, headline_metrics, opening
+from confman_tui.results.headline_metric import Topic
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.tables.model import Tone
-from confman_tui.results.verdict import State, Verdict, verdict_of
+from confman_tui.results.verdict import STOPPED_EARLY, State, Verdict, verdict_of
 from confman_tui.tui.colours import Look
 from confman_tui.tui.text import Part, clean
 
 STOPPED = "■"
 _MARKS = {State.PASSED: "✓", State.FAILED: "✗", State.MARKED: "▲", State.NOT_JUDGED: "▲"}
-_MORE = re.compile(r" \(.*\)| of [\d,]+ (acknowledged writes|requests)|; .*")
-"""What a narrow line leaves out of a figure."""
-_LAST_TO_GO = (
-    "linearizable",
-    "sustain",
-    "lost",
-    "restarted",
-    "req/s",
-    "p99",
-    "client stall",
-    "write downtime",
-    "election",
-)
-"""The figures that matter most, by a word in them."""
 
 
 def mark(verdict: Verdict) -> str:
     """``✓`` passed, ``✗`` failed, ``▲`` its figures say less, ``■`` stopped early."""
-    return STOPPED if verdict.why == "stopped early" else _MARKS[verdict.state]
+    return STOPPED if verdict.why == STOPPED_EARLY else _MARKS[verdict.state]
 
 
 def style(verdict: Verdict, look: Look) -> str:
@@ -49,12 +34,11 @@ def parts(ended: ScenarioResult | DrillEnded | Series, name: str, look: Look) ->
     hit = not isinstance(ended, Series) and ended.stall is not None and ended.stall.users > 0
     # a warning's reason gives way before write downtime and client stall do; a failure's reason never does
     short = f"{mark(verdict)} {clean(name)} passed (warnings)" if hit and verdict.state is State.MARKED else ""
-    found = [Part(head, style(verdict, look), 0, short, _LAST_TO_GO.index("lost") + 2)]
-    for words in map(clean, figures_of(ended)):
-        rank = next((at for at, word in enumerate(_LAST_TO_GO, 1) if word in words), len(_LAST_TO_GO) + 1)
-        if hit and ("client stall" in words or "write downtime" in words):
-            rank = _LAST_TO_GO.index("lost") + 1  # after an incident they matter more than speed
-        found.append(Part(words, look.text, rank, _MORE.sub("", words), len(_LAST_TO_GO) + 2))
+    found = [Part(head, style(verdict, look), 0, short, Topic.LOST_WRITES + 1)]
+    for metric in headline_metrics(ended):
+        urgent = hit and metric.topic in (Topic.CLIENT_STALL, Topic.DOWNTIME)  # after an incident, more than speed
+        rank = Topic.LOST_WRITES if urgent else metric.topic
+        found.append(Part(clean(metric.text), look.text, rank, clean(metric.short or metric.text), Topic.OTHER + 1))
     return found
 
 

@@ -21,7 +21,8 @@ def durability_finding(v: Verification) -> Finding:
     counts += f"; {v.unknown:,} indeterminate, {v.recovered:,} applied" * bool(v.unknown)
     note = f"; {v.note}" * bool(v.note)
     if v.failed:
-        brief = broken_words(v).partition(", ")[0].replace("acknowledged ", "").replace(" on a node for good", "")
+        kinds = ((v.lost, "write", "lost"), (v.diverged, "write", "different"), (v.phantom, "refused write", "present"))
+        brief = next(f"{count:,} {what}{'s' * (count != 1)} {how}" for count, what, how in kinds if count)
         finding = Finding(CHECK, Status.FAILED, f"{broken_words(v)} ({counts}){note}", brief=brief)
     elif v.missed:
         summary = f"acknowledged writes could not be checked: {v.note or 'nothing was read back'} ({counts})"

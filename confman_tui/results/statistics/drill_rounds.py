@@ -7,6 +7,7 @@ from statistics import median
 
 from confman_tui.core.percentiles import is_greatest, percentile
 from confman_tui.results.formatting import rounded
+from confman_tui.results.headline_metric import HeadlineMetric, Topic
 from confman_tui.results.model import DrillRound
 
 _OF_ELECTION = {
@@ -65,16 +66,22 @@ def restarted(rounds: Sequence[DrillRound]) -> tuple[int, float]:
 
 
 def summary_of(rounds: Sequence[DrillRound]) -> list[str]:
-    """How far a drill got, and its write downtime."""
+    """The texts of `drill_metrics`."""
+    return [metric.text for metric in drill_metrics(rounds)]
+
+
+def drill_metrics(rounds: Sequence[DrillRound]) -> list[HeadlineMetric]:
+    """Return how far a drill got and, if a round was checked, its write downtime."""
     total, gaps = rounds[0].total if rounds else 0, downtimes(rounds)
     if any(round_.rolling for round_ in rounds):
         count, took_s = restarted(rounds)
-        progress = f"{count} of {total} members restarted" + f" in {took_s:.0f} s" * bool(count)
-        return [progress, f"total write downtime {rounded(sum(gaps)):.2f} s"] if gaps else [progress]
-    progress, spread = f"{len(gaps)} of {total} rounds checked", distribution(gaps)
-    if not gaps:
-        return [progress]
-    return [progress, f"write downtime median {spread['median']:.2f} s, max {spread['max']:.2f} s"]
+        took = f" in {took_s:.0f} s" * bool(count)
+        progress = HeadlineMetric(Topic.RESTARTS, f"{count} of {total} members restarted{took}")
+        downtime = f"total write downtime {rounded(sum(gaps)):.2f} s"
+    else:
+        progress = HeadlineMetric(Topic.OTHER, f"{len(gaps)} of {total} rounds checked")
+        downtime = f"write downtime median {rounded(median(gaps)):.2f} s, max {max(gaps):.2f} s" if gaps else ""
+    return [progress, HeadlineMetric(Topic.DOWNTIME, downtime)] if gaps else [progress]
 
 
 def distribution(values: Sequence[float]) -> dict[str, float | None]:

@@ -135,7 +135,7 @@ def _cells(round_: DrillRound, measures: Iterable[str]) -> list[str]:
 
 def _terms(round_: DrillRound) -> str:
     election = round_.election
-    return term_words(election).replace(" to ", "→") if election and election.term_after is not None else NOTHING
+    return term_words(election, "→") if election and election.term_after is not None else NOTHING
 
 
 def _notes(round_: DrillRound, name: Name) -> Iterator[str]:

@@ -27,11 +27,11 @@ STEPS = (
 """The steps of an election: their fields of `Election`, their words, and those of a narrow place."""
 
 
-def term_words(election: Election) -> str:
+def term_words(election: Election, to: str = " to ") -> str:
     """``6 to 7``; only the term, ``7``, if no node was elected."""
     if election.stalled:
         return str(election.term_after)
-    return f"{election.term_before} to {election.term_after}"
+    return f"{election.term_before}{to}{election.term_after}"
 
 
 def step_ends(election: Election) -> dict[int, float]:
@@ -74,7 +74,7 @@ def elections_table(elections: Sequence[Election], name: Name = short_node) -> T
     rows = [
         (
             *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name)),
-            *(name(one.new_leader) + " again" * one.stalled, term_words(one).replace(" to ", " → ")),
+            *(name(one.new_leader) + " again" * one.stalled, term_words(one, " → ")),
             *(hundredths(getattr(one, field)) for field in fields.values()),
             NOTHING if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
             hundredths(one.client_stall_s),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.formatting import milliseconds, rate
+from confman_tui.results.headline_metric import HeadlineMetric, Topic
 from confman_tui.results.model import Series
 from confman_tui.results.statistics.repeats import typical
 from confman_tui.results.tables.model import Table
@@ -24,7 +25,7 @@ def trials_table(series: Series, found: Capacity) -> Table:
     return Table("Trials", heading, rows, texts=2, spare=("max ms", "p50 ms", "req/s"))
 
 
-def rates_sentence(series: Series) -> str:
+def rates_metric(series: Series) -> HeadlineMetric:
     """Up to which rate every request was served in time, and what the next one achieved."""
     steps = [(point.value, point.results[0]) for point in series.points if not point.results[0].outcome.stopped_early]
     idle_s = min((result.outcome.p50_us or 0 for _, result in steps), default=0) / 1e6
@@ -32,6 +33,11 @@ def rates_sentence(series: Series) -> str:
     for offered, result in steps:
         if result.outcome.failures or fell_behind(result, series.step_s, idle_s):
             failed = f", {result.outcome.failures:,} failed" * bool(result.outcome.failures)
-            return "; ".join([*kept_up, f"{offered:,}/s achieved {rate(typical(result, 'rps'))} req/s{failed}"])
+            clauses = [*kept_up, f"{offered:,}/s achieved {rate(typical(result, 'rps'))} req/s{failed}"]
+            return HeadlineMetric(Topic.THROUGHPUT, "; ".join(clauses), clauses[0])
         kept_up = [f"keeps up with {offered:,} req/s at p99 {milliseconds(typical(result, 'p99_us'))} ms"]
-    return kept_up[0] if kept_up else "no step was completed"
+    return (
+        HeadlineMetric(Topic.THROUGHPUT, kept_up[0])
+        if kept_up
+        else HeadlineMetric(Topic.OTHER, "no step was completed")
+    )

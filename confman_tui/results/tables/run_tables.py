@@ -46,6 +46,8 @@ _GAUGE_WORDS = {
     "in_flight": "in flight",
     "oldest_in_flight_s": "longest in flight, s",
 }
+_SHARES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
+"""The gauges that go from 0 to 1, and are shown in percent."""
 _MOST_TEXTS = 20
 
 
@@ -216,11 +218,11 @@ def generator_table(use: GeneratorUse | None, name: Name = short_node, title: st
     """What the generator and its machine used."""
     if use is None:
         return NO_TABLE
-    found = {words: use.gauges[gauge] for gauge, words in _GAUGE_WORDS.items() if gauge in use.gauges}
-    found |= {f"cpu {worker[:40]}, %": used for worker, used in sorted(use.worker_cpu.items())}
-    found |= {f"cpu {name(node)}, %": used for node, used in sorted(use.node_cpu.items())}
+    found = {words: (use.gauges[key], key in _SHARES) for key, words in _GAUGE_WORDS.items() if key in use.gauges}
+    found |= {f"cpu {worker[:40]}, %": (used, True) for worker, used in sorted(use.worker_cpu.items())}
+    found |= {f"cpu {name(node)}, %": (used, True) for node, used in sorted(use.node_cpu.items())}
     rows = [
-        (words, *(f"{value * 100:.0f}" if words.endswith("%") else sensible(value) for value in (used.mean, used.max)))
-        for words, used in found.items()
+        (words, *(f"{value * 100:.0f}" if is_share else sensible(value) for value in (used.mean, used.max)))
+        for words, (used, is_share) in found.items()
     ]
     return Table(title, ("", "mean", "max"), rows)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import pairwise
 
 from confman_tui.results.formatting import milliseconds, rate, wrapped
+from confman_tui.results.headline_metric import HeadlineMetric, Topic
 from confman_tui.results.model import Series, SeriesKind
 from confman_tui.results.statistics.curve import LEAST_POINTS, Line
 from confman_tui.results.statistics.noise import difference
@@ -12,7 +13,7 @@ from confman_tui.results.statistics.repeats import runs_of, typical, values_of
 from confman_tui.results.statistics.series_shape import knee_of, slope_of, typical_rps, whole_points
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table
-from confman_tui.results.tables.rate_table import rates_sentence, trials_table
+from confman_tui.results.tables.rate_table import rates_metric, trials_table
 from confman_tui.results.tables.run_tables import half_width
 from confman_tui.results.tables.sentences import store_lines
 from confman_tui.results.thresholds.words import threshold_line
@@ -33,37 +34,47 @@ def value_words(kind: SeriesKind, value: int) -> str:
 
 
 def verdict_of(series: Series) -> list[str]:
-    """The result of the series in sentences: its knee, or the slope of each scenario."""
+    """The texts of `series_metrics`."""
+    return [metric.text for metric in series_metrics(series)]
+
+
+def series_metrics(series: Series) -> list[HeadlineMetric]:
+    """Return the result of the series: its capacity, its knee, or the slope of each scenario."""
     if series.capacity is not None:
-        return [series.capacity.sentence]
+        return [HeadlineMetric(Topic.CAPACITY, series.capacity.sentence, series.capacity.short_sentence)]
     if series.kind is SeriesKind.RATE:
-        return [rates_sentence(series)]
+        return [rates_metric(series)]
     if series.kind is SeriesKind.ENTRIES:
-        return [line for name in series.scenarios if (line := _slope_line(series, name))]
+        return [metric for name in series.scenarios if (metric := _slope_metric(series, name))]
+    return [_knee_metric(series)]
+
+
+def _knee_metric(series: Series) -> HeadlineMetric:
     points, knee = whole_points(series), knee_of(series)
     if len(points) < LEAST_POINTS:
         whole = f"{len(points) or 'no'} whole step{'s' * (len(points) != 1)}"
         bound = sum(any(one.generator_bound is not None for one in point.results) for point in series.points)
         whole += f", since the generator was the limit of {bound}" if bound else ""
-        return [f"no knee: {whole}, and a bend shows with {LEAST_POINTS} or more"]
+        return HeadlineMetric(Topic.OTHER, f"no knee: {whole}, and a bend shows with {LEAST_POINTS} or more")
     if knee is None:
         if series.kind is SeriesKind.USERS:
-            return ["no knee: throughput keeps growing with users"]
+            return HeadlineMetric(Topic.OTHER, "no knee: throughput keeps growing with users")
         rates = [typical_rps(point) for point in points]
         share = f"{rates[-1] / max(rates) * 100:.0f} % of the best throughput"
-        return [f"no knee: {value_words(series.kind, points[-1].value)} gets {share}"]
+        return HeadlineMetric(Topic.OTHER, f"no knee: {value_words(series.kind, points[-1].value)} gets {share}")
     rps, p99 = (typical(knee.results[0], measure) for measure in ("rps", "p99_us"))
     line = f"knee at {value_words(series.kind, knee.value)}: {rate(rps)} req/s, p99 {milliseconds(p99)} ms"
     beyond = [(typical_rps(point), point) for point in points if point.value > knee.value]
+    detail = ""
     if beyond and rps:
         best, at = max(beyond, key=lambda pair: pair[0])
         if series.kind is SeriesKind.PAYLOAD:
-            line += f"; beyond it throughput falls to {rate(min(rate for rate, _ in beyond))} req/s"
+            detail = f"; beyond it throughput falls to {rate(min(rate for rate, _ in beyond))} req/s"
         elif best > 1.005 * rps:
-            line += f"; {value_words(series.kind, at.value)} bring {(best / rps - 1) * 100:.0f} % more"
+            detail = f"; {value_words(series.kind, at.value)} bring {(best / rps - 1) * 100:.0f} % more"
         else:
-            line += "; more users add no throughput"
-    return [line]
+            detail = "; more users add no throughput"
+    return HeadlineMetric.with_detail(Topic.THROUGHPUT, line, detail)
 
 
 def stop_words(series: Series) -> str:
@@ -73,7 +84,7 @@ def stop_words(series: Series) -> str:
     return f"stopped early, {'in' if cut else 'after'} step {done} of {len(series.wanted)}"
 
 
-def _slope_line(series: Series, scenario: str) -> str:
+def _slope_metric(series: Series, scenario: str) -> HeadlineMetric | None:
     slopes = []
     unknown = ""
     for measure in ("p50_us", "p99_us"):
@@ -81,7 +92,8 @@ def _slope_line(series: Series, scenario: str) -> str:
         if line is not None:
             slopes.append(f"{measure.removesuffix('_us')} {slope_words(line)}")
             unknown = " (of 2 steps: noise not known)" if line.within is None else ""
-    return f"{scenario}, ms per 1,000 keys: {', '.join(slopes)}{unknown}" if slopes else ""
+    text = f"{scenario}, ms per 1,000 keys: {', '.join(slopes)}"
+    return HeadlineMetric.with_detail(Topic.P99, text, unknown) if slopes else None
 
 
 def slope_words(line: Line) -> str:
@@ -166,12 +178,13 @@ def steps_table(series: Series, name: str) -> Table:
     knee = knee_of(series)
     for point, result in pairs:
         share = (typical(result, drawn) or 0.0) / most if most else 0.0
-        value = f"{result.entries_before:,}" if of_entries else value_words(series.kind, point.value)
+        counts = {SeriesKind.ENTRIES: result.entries_before, SeriesKind.USERS: point.value}  # the heading has the unit
+        value = f"{counts[series.kind]:,}" if series.kind in counts else value_words(series.kind, point.value)
         mark = " ◀ knee" if point is knee else " (stopped)" if result.outcome.stopped_early else ""
         failures = sum(run.failures for run in runs_of(result))
         rows.append(
             (
-                value.removesuffix(" users").removesuffix(" user") + mark,
+                value + mark,
                 rate(typical(result, "rps")),
                 *([half_width(result, "rps")] if repeated else []),
                 text_bar(share),

@@ -1,0 +1,35 @@
+"""One item of a headline, with its topic, so that a narrow line can choose what to shorten or leave out."""
+
+from __future__ import annotations
+
+from enum import IntEnum, auto
+from typing import NamedTuple
+
+
+class Topic(IntEnum):
+    """What a headline metric is about, the most important first."""
+
+    LINEARIZABILITY = auto()
+    CAPACITY = auto()
+    LOST_WRITES = auto()
+    RESTARTS = auto()
+    THROUGHPUT = auto()
+    P99 = auto()
+    CLIENT_STALL = auto()
+    DOWNTIME = auto()
+    ELECTIONS = auto()
+    OTHER = auto()
+
+
+class HeadlineMetric(NamedTuple):
+    """A result in words, such as ``0 of 1,758 acknowledged writes lost``."""
+
+    topic: Topic
+    text: str
+    short: str = ""
+    """The text for a narrow line, such as ``0 lost``; empty if there is no shorter one."""
+
+    @classmethod
+    def with_detail(cls, topic: Topic, short: str, detail: str) -> HeadlineMetric:
+        """Return a metric whose text is ``short`` followed by ``detail``."""
+        return cls(topic, short + detail, short)
