@@ -13,6 +13,7 @@ import os
 import sys
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from typing import Any, TextIO
 
 from confman_tui.clients.leader_requests import StoppedError
@@ -25,7 +26,7 @@ from confman_tui.core.streams import write_result
 from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.files.summary import json_document
-from confman_tui.results.printed_summary import drill_summary, runs_summary
+from confman_tui.results.printed_summary import CommandOutput, drill_summary, runs_summary
 from confman_tui.session.event_text import EventLine, Topic, line_of
 from confman_tui.session.events import (
     DrillEnded,
@@ -107,6 +108,16 @@ class Printer:
         if self._bar_shown:
             self._write("\n")
             self._bar_shown = False
+
+    def result(self, output: CommandOutput, *, as_json: bool) -> None:
+        """Print a command's result on stdout."""
+        if text := json.dumps(output.document(), indent=2) if as_json else output.summary():
+            write_result(text)
+
+    def exit_reasons(self, reasons: ExitReasons) -> None:
+        """Print why the exit code is not 0, unless that is already clear."""
+        for line in reasons.lines():
+            self.say(f"confman-tui: {line}")
 
     def _write(self, text: str) -> None:
         with contextlib.suppress(OSError, ValueError):
@@ -239,8 +250,7 @@ async def _with_session(settings: Settings, make_demo: MakeDemo, work: Work, pri
             _write_reports(settings, began, session.exit_reasons, printer)
         if asked.is_set():
             reasons.add(errors.EXIT_INTERRUPTED, "interrupted", printed=True)
-        for line in reasons.lines():
-            printer.say(f"confman-tui: {line}")
+        printer.exit_reasons(reasons)
     return reasons.code
 
 
@@ -258,13 +268,22 @@ def _write_reports(settings: Settings, began: float, reasons: ExitReasons, print
         reasons.add(errors.EXIT_UNWRITTEN, str(error), printed=True)
 
 
-async def _with_results(session: Session, settings: Settings, measure: Callable[[], Awaitable[object]]) -> None:
+def _run_measurement(
+    settings: Settings, make_demo: MakeDemo, measure: Callable[[Session], Awaitable[object]], printer: Printer | None
+) -> int:
+    output = printer or Printer(sys.stderr)
+    return _run(settings, make_demo, lambda session, _: _with_results(session, settings, measure, output), output)
+
+
+async def _with_results(
+    session: Session, settings: Settings, measure: Callable[[Session], Awaitable[object]], printer: Printer
+) -> None:
     """Open the session, measure, and always print the results so far, as JSON or tables."""
     aborted: list[ExitReason] = []
     try:
         await session.open()
         try:
-            await measure()
+            await measure(session)
         finally:
             await session.read_late()
     except Exception as error:
@@ -273,47 +292,38 @@ async def _with_results(session: Session, settings: Settings, measure: Callable[
         raise
     finally:
         results, series = session.results, session.series
-        if settings.json:
-            documents = [series_document(ended) for ended in series]
-            document = json_document(session.cluster_summary(), settings.tier, results, series=documents)
-            write_result(json.dumps(document, indent=2))
-        elif results or series:
-            others = [*aborted, *session.exit_reasons, *[INTERRUPTED] * session.interrupted]
-            write_result(runs_summary(results, series, others, verbose=settings.verbose))
+        others = [*aborted, *session.exit_reasons, *[INTERRUPTED] * session.interrupted]
+        output = CommandOutput(
+            lambda: json_document(
+                session.cluster_summary(), settings.tier, results, series=[series_document(one) for one in series]
+            ),
+            lambda: runs_summary(results, series, others, verbose=settings.verbose) if results or series else "",
+            [*results, *(run for one in series for point in one.points for run in point.results)],
+        )
+        printer.result(output, as_json=settings.json)
     if not (session.results or session.series):
         session.exit_reasons.add(errors.EXIT_NO_SUCCESS, "nothing was run")
 
 
-def run_headless(settings: Settings, make_demo: MakeDemo) -> int:
+def run_headless(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     """Run the chosen scenarios and print the table (or JSON). Returns the exit code."""
-
-    async def work(session: Session, asked: asyncio.Event) -> None:
-        await _with_results(session, settings, lambda: run_series(session, settings.scenario_names))
-
-    return _run(settings, make_demo, work)
+    return _run_measurement(settings, make_demo, lambda session: run_series(session, settings.scenario_names), printer)
 
 
 def run_sweep(settings: Settings, make_demo: MakeDemo) -> int:
     """Run the sweep over numbers of entries and print its table (or JSON). Returns the exit code."""
-
-    async def work(session: Session, asked: asyncio.Event) -> None:
-        await _with_results(session, settings, lambda: run_session_sweep(session))
-
-    return _run(settings, make_demo, work)
+    return _run_measurement(settings, make_demo, run_session_sweep, None)
 
 
-def run_capacity(settings: Settings, make_demo: MakeDemo) -> int:
+def run_capacity(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     """Search for the capacity and print the trials (or JSON). Returns the exit code."""
-
-    async def work(session: Session, asked: asyncio.Event) -> None:
-        wanted = (settings.scenario_names[0], settings.thresholds, settings.step_s)
-        await _with_results(session, settings, lambda: search_capacity(session, *wanted))
-
-    return _run(settings, make_demo, work)
+    wanted = (settings.scenario_names[0], settings.thresholds, settings.step_s)
+    return _run_measurement(settings, make_demo, lambda session: search_capacity(session, *wanted), printer)
 
 
-def run_drill(settings: Settings, make_demo: MakeDemo) -> int:
+def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     """Run the election drill and print its table (or JSON). Returns the exit code."""
+    output = printer or Printer(sys.stderr)
 
     async def work(session: Session, asked: asyncio.Event) -> None:
         await session.open()
@@ -322,13 +332,15 @@ def run_drill(settings: Settings, make_demo: MakeDemo) -> int:
         if session.drill is None:
             session.exit_reasons.add(errors.EXIT_INTERRUPTED, "the drill was stopped before it began")
             return
-        ended = session.drill
-        if settings.json:
-            write_result(json.dumps(drill_document(ended, session.cluster_summary(), settings.tier), indent=2))
-        else:
-            write_result(drill_summary(ended, session.drill_load, verbose=settings.verbose))
+        ended, load = session.drill, session.drill_load
+        result = CommandOutput(
+            lambda: drill_document(ended, session.cluster_summary(), settings.tier),
+            lambda: drill_summary(ended, load, verbose=settings.verbose),
+            [load] if load is not None else [],
+        )
+        output.result(result, as_json=settings.json)
 
-    return _run(settings, make_demo, work)
+    return _run(settings, make_demo, work, output)
 
 
 class JsonLines(Printer):
@@ -385,9 +397,11 @@ class WarningsOnly(Printer):
             super().__call__(event)
 
 
-def run_status(settings: Settings, make_demo: MakeDemo) -> int:
+def run_status(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     """Print the cluster's health. Returns the exit code."""
-    return _run(settings, make_demo, lambda session, _: print_status(session), WarningsOnly(sys.stderr))
+    output = printer or WarningsOnly(sys.stderr)
+    show = partial(output.result, as_json=settings.json)
+    return _run(settings, make_demo, lambda session, _: print_status(session, show), output)
 
 
 def run_clean(settings: Settings, make_demo: MakeDemo) -> int:

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
+from typing import Any, NamedTuple
 
 from confman_tui.core.errors import ExitReason
 from confman_tui.results.formatting import one_line, wrapped
@@ -14,6 +15,14 @@ from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.sentences import PROTOCOL_REMARK, store_lines
 from confman_tui.results.tables.series_table import series_table
 from confman_tui.results.verdict import in_order, verdict_of
+
+
+class CommandOutput(NamedTuple):
+    """A headless command's result. The JSON document and the summary are built on demand."""
+
+    document: Callable[[], dict[str, Any]]
+    summary: Callable[[], str]
+    runs: Sequence[ScenarioResult] = ()
 
 
 def runs_summary(

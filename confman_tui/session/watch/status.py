@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import json
 import sys
+from collections.abc import Callable
 from shutil import get_terminal_size
 
 from confman_tui.cluster.health.model import ClusterHealth, Health, Role
 from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState
 from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError
-from confman_tui.core.streams import write_result
 from confman_tui.results.files.health_json import health_document
 from confman_tui.results.formatting import iso, wrapped
+from confman_tui.results.printed_summary import CommandOutput
 from confman_tui.results.tables.health_tables import findings_table, health_headline, members_table
 from confman_tui.session.session import Session
 from confman_tui.session.target.connect_errors import ignored_variables, why_no_leader
@@ -24,7 +24,7 @@ SETTLE_S = 2.0
 """A member gets this long to respond, so that one slow health check does not count as a failure."""
 
 
-async def print_status(session: Session) -> None:
+async def print_status(session: Session, show: Callable[[CommandOutput], None]) -> None:
     """Print the health and set the exit code. Raises ClusterError if no endpoint responds."""
     settings = session.settings
     cluster = await session.connect(demo=settings.demo)
@@ -33,14 +33,13 @@ async def print_status(session: Session) -> None:
         return
     view = cluster.monitor.view
     responds = any(node.state not in NO_ANSWER_STATES for node in view.nodes)
-    if settings.json:
-        about = {"system": cluster.found.title if responds else None, "cluster_id": view.membership.cluster_id or None}
-        write_result(json.dumps({"at": iso(health.at), **about, **health_document(health)}, indent=2))
+    about = {"system": cluster.found.title if responds else None, "cluster_id": view.membership.cluster_id or None}
+    width = get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
+    document = {"at": iso(health.at), **about, **health_document(health)}
+    show(CommandOutput(lambda: document, lambda: status_text(health, width) if responds else ""))
     if not responds:
         more = await why_no_leader(settings, cluster.system, view) + ignored_variables(settings)
         raise ClusterError(f"no endpoint reports its status: {cluster.monitor.describe()}{more}")
-    if not settings.json:
-        write_result(status_text(health, get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize))
     if health.state is not Health.HEALTHY:
         session.exit_reasons.add(EXIT_UNHEALTHY, health_headline(health), printed=True)
 
