@@ -38,6 +38,8 @@ class FaultPlan:
     by_command: bool = False
     """Whether the target is a command that would be run."""
     removes_quorum: bool = False
+    commands: tuple[str, ...] = ()
+    """What would be run, undo included, in order."""
 
 
 class FaultInjector:
@@ -88,7 +90,17 @@ class FaultInjector:
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.means.demo:
                 warnings.append(_HANGING_CLIENTS)
             asks = hurts and (bool(risk) or not self.means.demo)
-            return FaultPlan(node, kind, target, asks, " ".join(warnings), kind in self.means.commands, bool(risk))
+            lines = (self.command(kind, node, target), self.command(UNDONE_BY[kind], node)) if hurts else ()
+            by_command = kind in self.means.commands
+            return FaultPlan(node, kind, target, asks, " ".join(warnings), by_command, bool(risk), lines)
+
+    def command(self, kind: FaultKind, node: str, process: str = "") -> str:
+        """Return the line of a confirmation for a fault or an undo; ``process``: the target of a signal."""
+        if why := self.means.why_not(kind):
+            return f"# no {kind}: {why}"
+        if kind in self.means.commands:
+            return self._control.describe(node, kind)
+        return f"{kind} {self.name(node)}" + f" ({process})" * bool(process)
 
     def check_commands(self, kind: FaultKind, node: str) -> None:
         """Raise FaultRefusedError if the command for this fault or its undo can't be spelled out, or could hit another

@@ -86,12 +86,15 @@ class SessionCommands(Protocol):
         for."""
 
     def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
-        """The effect of a fault. The only command that blocks: finding the process behind a port takes tenths of a
+        """The effect of a fault. It blocks: finding the process behind a port takes tenths of a
         second, or more on a busy machine.
 
         Raises:
             confman_tui.faults.control.FaultRefusedError: the fault is not possible.
         """
+
+    def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
+        """Return the plan of a drill with all its commands. Blocks and raises as `preview_fault` does."""
 
     def cause_fault(self, kind: FaultKind, node: str) -> None:
         """Cause a fault. The user has confirmed it where `preview_fault` requires that."""

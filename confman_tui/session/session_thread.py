@@ -16,8 +16,9 @@ from typing import Any
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import event_loop
 from confman_tui.core.clock import now
+from confman_tui.faults.confirmation import preview_drill
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.injector import FaultPlan
+from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.session.events import Phase, PhaseChanged, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
@@ -243,12 +244,19 @@ class SessionThread:
 
     def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
         """See `SessionCommands.preview_fault`."""
+        plan = self._injector().preview(kind, node)
+        self._warned_of_quorum = (kind, node) if plan.removes_quorum else None
+        return plan
+
+    def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
+        """See `SessionCommands.preview_drill`."""
+        return preview_drill(self._injector(), kind, rounds)
+
+    def _injector(self) -> FaultInjector:
         cluster = self._connection
         if cluster is None:
             raise FaultRefusedError("no cluster is open yet")
-        plan = cluster.incidents.injector.preview(kind, node)
-        self._warned_of_quorum = (kind, node) if plan.removes_quorum else None
-        return plan
+        return cluster.incidents.injector
 
     def leave_behind(self) -> str:
         """See `SessionCommands.leave_behind`."""

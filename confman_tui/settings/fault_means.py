@@ -124,15 +124,23 @@ class FaultMeans:
         """The same for a drill with this ``--fault``."""
         return self.why_not(drill_kind(fault)) or (self.why_not(FaultKind.RESTART) if fault == ROLLING_RESTART else "")
 
+    def template(self, kind: FaultKind) -> tuple[str, ...]:
+        """Return the command line for any node: only ``{signal}`` and ``{fault}`` are filled in."""
+        return self._filled(kind, {})
+
+    def _filled(self, kind: FaultKind, values: Mapping[str, str]) -> tuple[str, ...]:
+        values = {"signal": SIGNALS.get(kind, ""), "fault": str(kind), **values}
+        words = shlex.split(self.commands[kind])
+        return tuple(_PLACE.sub(lambda place: values.get(place[1], place[0]), word) for word in words)
+
     def words(self, kind: FaultKind, target: Target) -> tuple[str, ...]:
         """The command line that does this to a node.
 
         Raises:
             ValueError: it needs the node's name, which is not plain; the text continues a sentence about the node.
         """
-        signal = SIGNALS.get(kind, "")
-        meant = {"signal": signal, "fault": str(kind), "index": str(target.number - 1)}
-        meant |= {"host": target.host, "port": str(target.port), "number": str(target.number)}
+        meant = {"host": target.host, "port": str(target.port)}
+        meant |= {"number": str(target.number), "index": str(target.number - 1)}
         used = _PLACE.findall(self.commands[kind])
         if "member" in used and not target.member:
             raise ValueError("has no known member name, so {member} can't be used: take {host} or {number}")
@@ -140,5 +148,4 @@ class FaultMeans:
         # Names are the server's text, and a command may pass them on to a shell elsewhere, as ssh does.
         if any(place in used and not _NAME.fullmatch(name) for place, name in names.items()):
             raise ValueError("has a name with characters other than letters, digits, dots, hyphens and underscores")
-        meant |= names
-        return tuple(_PLACE.sub(lambda place: meant[place[1]], word) for word in shlex.split(self.commands[kind]))
+        return self._filled(kind, meant | names)

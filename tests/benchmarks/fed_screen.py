@@ -56,6 +56,8 @@ class FedConductor:
     def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
         raise FaultRefusedError("made-up events: there is no node to do this to")
 
+    preview_drill = preview_fault
+
     def __getattr__(self, command):
         return lambda *_, **__: None
 

@@ -98,7 +98,12 @@ class FakeSession:
     def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
         if self.refusal:
             raise FaultRefusedError(self.refusal)
-        return FaultPlan(node, kind, "pid 4711: confman [red]--port 6100", self.needs_confirmation, self.warning)
+        process = "pid 4711: confman [red]--port 6100"
+        commands = (f"{kind} it ({process})", "undo it")
+        return FaultPlan(node, kind, process, self.needs_confirmation, self.warning, commands=commands)
+
+    def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
+        return self.preview_fault(FaultKind.KILL, "")
 
     def cause_fault(self, kind: FaultKind, node: str) -> None:
         self.calls.append(("cause_fault", kind, node))

@@ -199,6 +199,10 @@ class ReplaySession:
         """
         raise FaultRefusedError(REFUSED)
 
+    def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
+        """Refused, as `preview_fault` is."""
+        raise FaultRefusedError(REFUSED)
+
     def quit(self) -> None:
         """Nothing runs."""
 

@@ -17,6 +17,7 @@ from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import STATE_WORDS
 from confman_tui.core.errors import EXIT_UNWRITTEN, EXIT_WORKERS, ClusterError, UsageError
+from confman_tui.faults.confirmation import preview_drill, restart_order, unconfirmed
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_return import NodeReturn
 from confman_tui.faults.quorum import why_never_safe
@@ -119,19 +120,21 @@ async def _plan(session: Session) -> DrillPlan:
     if down := nodes_down(monitor.view):
         which = " and ".join(f"{node.node} ({STATE_WORDS[node.state]})" for node in down)
         raise ClusterError(f"a drill needs every node, and it lacks {which}: bring it back first")
-    membership, targets = monitor.view.membership, [monitor.view.leader or leader]
     if settings.fault == ROLLING_RESTART:
-        targets = sorted((member.label for member in membership.members), key=targets.count)
-        plan = replace(plan, rounds=len(targets), members=tuple(targets))
+        members = tuple(restart_order(injector))
+        plan = replace(plan, rounds=len(members), members=members)
     try:
-        first, *_ = [await asyncio.to_thread(injector.preview, plan.kind, node) for node in targets]
+        preview = await asyncio.to_thread(preview_drill, injector, settings.fault, plan.rounds)
     except FaultRefusedError as error:
         raise UsageError(str(error)) from None
-    if why := why_never_safe(membership, "a drill"):
+    if why := why_never_safe(monitor.view.membership, "a drill"):
         raise UsageError(why)
-    if first.needs_confirmation:
-        text = f"the first {plan.kind} hits {first.node} ({first.target}). {first.warning}"
-        session.notice(text.strip(), Level.WARNING if first.warning else Level.INFO)
+    if preview.needs_confirmation and not session.interactive:  # the TUI has asked in a dialog
+        if preview.warning:
+            session.notice(preview.warning, Level.WARNING)
+        if injector.means.elsewhere and not settings.yes:
+            raise unconfirmed("This drill", preview.commands)
+        session.notice("\n  ".join(("this drill runs, in this order:", *preview.commands)))
     return plan
 
 

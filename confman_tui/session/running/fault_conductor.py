@@ -16,6 +16,7 @@ from math import inf
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.clock import Clock
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.quorum import quorum_risk, unavailable
 from confman_tui.session.events import Level, Phase
@@ -117,7 +118,7 @@ class FaultConductor:
 
     async def _expect(self, step: FaultStep) -> None:
         if step.kind is not None and not self._halted:
-            await self._tracker.expect(step.kind, step.target, self._resolve(step), by=BY_SCHEDULE)
+            await self._tracker.expect(step.kind, step.target, nodes_of_step(self._log, step), by=BY_SCHEDULE)
 
     async def _wait_until(self, at: float) -> None:
         """Sleep, and undo the faults whose time is up meanwhile."""
@@ -140,7 +141,7 @@ class FaultConductor:
                 self._warn(f"--faults: '{step}' is waiting: {obstacle}")
             self._obstacle = obstacle
             await self._wait_until(self._now() + _CHECK_EVERY_S)
-        self._obstacle, nodes = "", self._resolve(step)
+        self._obstacle, nodes = "", nodes_of_step(self._log, step)
         if not nodes:
             self._missed(kind, "", step, step.at_s, f"no {step.target} is up")
         for node in nodes:
@@ -152,7 +153,7 @@ class FaultConductor:
 
     def _why_wait(self, step: FaultStep, kind: FaultKind, waited_s: float) -> str:
         """Why the step is not possible now but may be soon; empty if waiting is pointless."""
-        view, nodes = self._log.view, self._resolve(step)
+        view, nodes = self._log.view, nodes_of_step(self._log, step)
         overrunning = [held.cycle for held in self._held if held.cycle.standing and held.planned_end_s <= step.at_s]
         returning = {cycle.node for cycle in (*overrunning, *(one for one in self._log.open() if one.recovering))}
         if not nodes:
@@ -178,24 +179,6 @@ class FaultConductor:
         planned_left = len(membership.voters) - membership.votes({*overlapping, node})
         return step.target == MAJORITY or (bool(overlapping) and planned_left < membership.quorum)
 
-    def _resolve(self, step: FaultStep) -> list[str]:
-        """The nodes that a target means at present."""
-        view = self._log.view
-        if step.number is not None:
-            return [node.node for node in view.nodes[step.number - 1 : step.number]]
-        away = {cycle.node for cycle in self._log.standing() if cycle.fault.kind in AWAY}
-        leader = [view.leader] if view.leader is not None and view.leader not in away else []
-        if step.target == LEADER:
-            return leader
-        voters = [node for node in view.answering if node not in away and view.membership.votes([node])]
-        followers = [node for node in voters if node != view.leader]
-        if step.target == FOLLOWER:
-            return followers[:1]
-        targets = followers if view.leader_is_unlisted else [*leader, *followers]
-        # The last node is spared if the quorum is lost without it: with one of two voters, for instance.
-        spare_last = step.kind in AWAY and not view.membership.unlisted
-        return targets[: min(view.membership.quorum, len(targets) - spare_last)]
-
     def _request(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float) -> bool:
         amount = step.amount if kind is step.kind else None
         keep_quorum = not self._asks_for_quorum_loss(step, node)
@@ -214,7 +197,9 @@ class FaultConductor:
     # -- undoing
 
     def _revive(self, step: FaultStep) -> None:
-        cycles = [one for one in self._log.standing() if step.target == ALL or one.node in self._resolve(step)]
+        cycles = [
+            one for one in self._log.standing() if step.target == ALL or one.node in nodes_of_step(self._log, step)
+        ]
         self._held = [held for held in self._held if held.cycle not in cycles]
         self._held += [_Held(cycle, step, step.at_s, at_once=True) for cycle in cycles]
         self._undo_due()
@@ -227,6 +212,25 @@ class FaultConductor:
             if held.due <= self._now():
                 self._held.remove(held)
                 self._request(UNDONE_BY[held.cycle.fault.kind], held.cycle.node, held.step, held.planned_end_s)
+
+
+def nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
+    """Return the nodes that a step's target means at present."""
+    view = log.view
+    if step.number is not None:
+        return [node.node for node in view.nodes[step.number - 1 : step.number]]
+    away = {cycle.node for cycle in log.standing() if cycle.fault.kind in AWAY}
+    leader = [view.leader] if view.leader is not None and view.leader not in away else []
+    if step.target == LEADER:
+        return leader
+    voters = [node for node in view.answering if node not in away and view.membership.votes([node])]
+    followers = [node for node in voters if node != view.leader]
+    if step.target == FOLLOWER:
+        return followers[:1]
+    targets = followers if view.leader_is_unlisted else [*leader, *followers]
+    # The last node is spared if the quorum is lost without it: with one of two voters, for instance.
+    spare_last = step.kind in AWAY and not view.membership.unlisted
+    return targets[: min(view.membership.quorum, len(targets) - spare_last)]
 
 
 @contextlib.asynccontextmanager

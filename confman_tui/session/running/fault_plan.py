@@ -8,6 +8,7 @@ from collections.abc import Sequence
 
 from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.core.errors import UsageError
+from confman_tui.faults.confirmation import schedule_commands, unconfirmed
 from confman_tui.faults.local_process import hidden_secrets
 from confman_tui.session.target.identify import nodes_of
 from confman_tui.settings import Settings
@@ -39,14 +40,17 @@ def check_faults(settings: Settings) -> None:
         lengths = [own or settings.scenario(name).duration_s for name in settings.scenario_names]
     for length in lengths:
         ends_s = None if length is None else settings.warmup_s + length
-        faults_of_run(settings, nodes=nodes, demo=settings.demo, ends_s=ends_s)
+        schedule = faults_of_run(settings, nodes=nodes, demo=settings.demo, ends_s=ends_s)
+        # Headless runs are refused later, when their nodes are known. In the TUI a run may start at any time.
+        if means.elsewhere and not settings.yes and not settings.headless:
+            lines = schedule_commands(schedule, means, lambda step, kind: ())
+            raise unconfirmed("Each run", lines or ["# random faults depend on the run: --headless lists them"])
 
 
 def _check_commands(settings: Settings, means: FaultMeans, nodes: Sequence[str]) -> None:
     injects = settings.command == DRILL or settings.faults is not None or not settings.headless
     if settings.discover and means.by_position and injects:
         raise UsageError("{number} and {index} count the nodes in --nodes: with --discover, use {member} or {host}")
-    shown = {}
     for kind in means.commands:
         # a node tells its name only later
         targets = [
@@ -55,13 +59,6 @@ def _check_commands(settings: Settings, means: FaultMeans, nodes: Sequence[str])
         lines = [shlex.join(hidden_secrets(means.words(kind, target))) for target in targets]
         if len(set(lines)) < len(lines):
             raise UsageError(f"the command for {kind} would be the same for several nodes: {lines[-1]}")
-        shown[kind] = lines[0]
-    if means.elsewhere and not settings.yes and (settings.command == DRILL or settings.faults is not None):
-        lines = [f"{kind}: {line}" for kind, line in shown.items()]
-        raise UsageError(
-            f"nothing was done yet. For {nodes[0]}, and likewise for the others, this would run {'; '.join(lines)}. "
-            "Add --yes if that is right"
-        )
 
 
 def faults_of_run(settings: Settings, *, nodes: int, demo: bool, ends_s: float | None) -> Schedule:

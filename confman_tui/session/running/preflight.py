@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.core.errors import UsageError
+from confman_tui.faults.confirmation import schedule_commands, unconfirmed
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.quorum import why_never_safe
@@ -12,10 +13,11 @@ from confman_tui.load.open_files import allow
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.events import Level
 from confman_tui.session.monitors.streams import planned_streams
+from confman_tui.session.running.fault_conductor import nodes_of_step
 from confman_tui.session.running.runs import planned_writes, schedule_of
 from confman_tui.session.session import Session
 from confman_tui.settings.fault_kinds import AWAY, LINKS, FaultKind
-from confman_tui.settings.fault_schedule import MAJORITY, Schedule
+from confman_tui.settings.fault_schedule import MAJORITY, FaultStep, Schedule
 from confman_tui.workloads.data.space import stored_bytes
 from confman_tui.workloads.streams.calls import stream_connections
 from confman_tui.workloads.support import check_workload
@@ -40,6 +42,7 @@ async def preflight(
     """
     settings, cluster = session.settings, session.cluster
     warnings: dict[str, None] = {}
+    schedules: list[Schedule] = []
     for plan in plans:
         beside = stream_connections(*planned_streams(plan)[:2])
         check_workload(plan.scenario, plan.workload, cluster.system, plan.payload_bytes, plan.payload_kind)
@@ -48,14 +51,31 @@ async def preflight(
             allow(plan.users, len(cluster.monitor.nodes), settings.workers + settings.expect_workers)
         schedule = schedule_of(session, plan) if scheduled and fault is None else ()
         _check_schedule(cluster.incidents.injector, schedule)
+        schedules.append(schedule)
         faults = [fault, *(step.kind for step in schedule)]
         if (limit := cluster.connection_limit) is not None:
             stalls = not _STALLING.isdisjoint(faults)
             warnings[limit.check(plan, len(cluster.monitor.view.ready), stalls=stalls, beside=beside)] = None
+    if any(schedules) and cluster.incidents.injector.means.elsewhere and not settings.yes:
+        raise _unconfirmed(session, schedules)
     if not settings.read_only:
         await _check_quota(session, [plan for plan in plans if not plan.workload.read_only])
     for warning in filter(None, warnings):
         session.notice(warning, Level.WARNING)
+
+
+def _unconfirmed(session: Session, schedules: Sequence[Schedule]) -> UsageError:
+    """List the commands of each run. Only the very first step's leader or follower is known in advance."""
+    injector, seed = session.cluster.incidents.injector, session.settings.seed
+    lines: list[str] = []
+
+    def commands_of(step: FaultStep, kind: FaultKind) -> list[str]:
+        known = step.number is not None or (step is schedules[0][0] and not lines)
+        return [injector.command(kind, node) for node in nodes_of_step(injector.log, step)] if known else []
+
+    for number, schedule in enumerate(schedules, 1):
+        lines += [f"# run {number}"] * (len(schedules) > 1) + schedule_commands(schedule, injector.means, commands_of)
+    return unconfirmed("This schedule", lines, "--yes" if seed is None else f"--yes --seed {seed}")
 
 
 def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:

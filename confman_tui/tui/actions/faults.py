@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.settings.fault_kinds import ROLLING_RESTART, USUAL, drill_kind
+from confman_tui.faults.injector import FaultPlan
+from confman_tui.settings.fault_kinds import ROLLING_RESTART, USUAL
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import fault_kinds, followers
 from confman_tui.tui.node_names import name_of
@@ -71,15 +73,12 @@ class FaultActions(BaseApp):
         def begin() -> None:
             self.session.drill(kind, rounds)
 
-        leader = self.state.view.leader if self.state.view is not None else None
-        if leader is None:
-            begin()  # it waits for one
-            return
         times = "1 round" if rounds == 1 else f"{rounds} rounds"
         what = f"{times} under write load: {kind} the leader, wait for the next, bring the node back"
         if kind == ROLLING_RESTART:
-            what = "Under write load: stop and restart every member, one at a time. The leader is last:"
-        self._ask_about(drill_kind(kind), leader, begin, "Start the drill?", what, "start the drill")
+            what = "Under write load: stop and restart every member, one at a time, the leader last"
+        preview = partial(self.session.preview_drill, kind, rounds)
+        self._ask_about(preview, begin, "Start the drill?", what, "start the drill")
 
     def _fault_leader(self, kind: FaultKind) -> None:
         assert self.state.view is not None
@@ -92,21 +91,23 @@ class FaultActions(BaseApp):
         def cause() -> None:
             self.session.cause_fault(kind, node)
 
-        self._ask_about(kind, node, cause, f"{what}?", what, f"{kind.value} it")
+        preview = partial(self.session.preview_fault, kind, node)
+        self._ask_about(preview, cause, f"{what}?", "The fault, and its undo for later:", f"{kind.value} it")
 
-    def _ask_about(self, kind: FaultKind, node: str, do: Callable[[], None], title: str, what: str, yes: str) -> None:
+    def _ask_about(
+        self, plan: Callable[[], FaultPlan], do: Callable[[], None], title: str, what: str, yes: str
+    ) -> None:
         """Preview the fault on another thread (finding a process takes a while), ask for confirmation if required, and
         cause it."""
 
         async def work() -> None:
             try:
-                preview = await on_thread(lambda: self.session.preview_fault(kind, node), "fault preview")
+                preview = await on_thread(plan, "fault preview")
             except FaultRefusedError as refusal:
                 self.say(str(refusal), "warning")
                 return
             if preview.needs_confirmation:
-                by = "runs" if preview.by_command else "process"
-                dialog = ConfirmDialog(title, (what, f"{by}: {preview.target}"), preview.warning, yes)
+                dialog = ConfirmDialog(title, (what, *preview.commands), preview.warning, yes)
                 self.push_screen(dialog, lambda sure: do() if sure else None)
             else:
                 do()

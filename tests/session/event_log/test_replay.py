@@ -110,7 +110,7 @@ def test_the_clock_has_no_other_speeds():
     assert clock.speed == SPEEDS[0] == 0.25
 
 
-_QUIET = {"start", "note_screen_lag", "preview_fault", "quit", "leave_behind", "join"}
+_QUIET = {"start", "note_screen_lag", "preview_fault", "preview_drill", "quit", "leave_behind", "join"}
 _ARGUMENTS: dict[str, tuple[Any, ...]] = {
     "seed_after_all": (Volume(1, 1),),
     "run_scenarios": (["write-10u"],),

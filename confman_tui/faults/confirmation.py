@@ -1,0 +1,77 @@
+"""Lists what a drill or a schedule will run, undo included: one command per line, in order."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from math import inf
+
+from confman_tui.core.errors import UsageError
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.injector import FaultInjector, FaultPlan
+from confman_tui.faults.local_process import hidden_secrets
+from confman_tui.settings.fault_kinds import ROLLING_RESTART, UNDONE_BY, FaultKind, drill_kind
+from confman_tui.settings.fault_means import FaultMeans
+from confman_tui.settings.fault_schedule import ALL, FaultStep, Schedule
+
+
+def restart_order(injector: FaultInjector) -> list[str]:
+    """Return the members in the order of a rolling restart: the leader last."""
+    view = injector.log.view
+    return sorted((member.label for member in view.membership.members), key=lambda node: node == view.leader)
+
+
+def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan:
+    """Return the plan of a drill's first fault, with the commands of all rounds. Raises FaultRefusedError."""
+    kind, view = drill_kind(fault), injector.log.view
+    if view.leader is None:
+        raise FaultRefusedError(f"the drill was not started: {view.why_no_leader}")
+    plans = [
+        injector.preview(kind, node)
+        for node in (restart_order(injector) if fault == ROLLING_RESTART else [view.leader])
+    ]
+    lines = [line for plan in plans for line in plan.commands]
+    if fault == ROLLING_RESTART:
+        lines.append("# if the leadership moves meanwhile, the new leader goes last")
+    elif rounds > 1:
+        lines.append(f"# then {rounds - 1} more time{'s' * (rounds > 2)}, for the leader at that time:")
+        lines += [_template(injector.means, action) for action in (kind, UNDONE_BY[kind])]
+    return replace(plans[0], commands=tuple(lines))
+
+
+def schedule_commands(
+    schedule: Schedule, means: FaultMeans, commands_of: Callable[[FaultStep, FaultKind], Sequence[str]]
+) -> list[str]:
+    """List the faults and undos of a schedule by time.
+
+    Args:
+        commands_of: returns the lines for a step's fault or undo; none if its nodes are not known yet.
+    """
+    actions: list[tuple[float, bool, FaultStep, FaultKind]] = []
+    for at, step in enumerate(schedule):
+        if step.kind is not None:
+            revived = [one.at_s for one in schedule[at:] if one.kind is None and one.target in (ALL, step.target)]
+            undone_s = min([inf if step.for_s is None else step.ends_s, *revived])
+            actions += [
+                (step.at_s, True, step, step.kind),
+                (undone_s, undone_s == step.at_s, step, UNDONE_BY[step.kind]),
+            ]
+    return [
+        f"{line}  # {'at the end' if at_s == inf else f'@{at_s:g}s'}, {step.target}"
+        for at_s, _, step, kind in sorted(actions, key=lambda action: action[:2])
+        for line in commands_of(step, kind) or [_template(means, kind)]
+    ]
+
+
+def _template(means: FaultMeans, kind: FaultKind) -> str:
+    """Return the line for a node that is not known yet, with its placeholders left in."""
+    if why := means.why_not(kind):
+        return f"# no {kind}: {why}"
+    return shlex.join(hidden_secrets(means.template(kind))) if kind in means.commands else f"{kind} that node"
+
+
+def unconfirmed(what: str, lines: Sequence[str], flags: str = "--yes") -> UsageError:
+    """Make the error that shows the commands of ``what`` instead of running them."""
+    listed = "".join(f"  {line}\n" for line in lines)
+    return UsageError(f"nothing was done yet. {what} would run, in this order:\n{listed}Add {flags} if that is right")

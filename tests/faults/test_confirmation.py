@@ -1,0 +1,51 @@
+import pytest
+
+from confman_tui.core.errors import UsageError
+from confman_tui.faults.confirmation import preview_drill
+from confman_tui.faults.control import FaultRefusedError
+from confman_tui.session.running.fault_plan import check_faults
+from confman_tui.settings import resolve
+from confman_tui.settings.fault_means import COMMANDED, FaultMeans
+from tests.support.simulation import NODES, SimulatedHost
+
+
+async def injector_with(means):
+    host = SimulatedHost(means=means)
+    await host.sleep(1.0)
+    return host.tracker.injector
+
+
+async def test_later_rounds_show_the_command_for_any_leader():
+    injector = await injector_with(FaultMeans(commands=dict.fromkeys(COMMANDED, "do {fault} {port}")))
+    assert preview_drill(injector, "pause", 3).commands == (
+        f"pause-it {NODES[0]}",
+        f"resume-it {NODES[0]}",
+        "# then 2 more times, for the leader at that time:",
+        "do pause '{port}'",
+        "do resume '{port}'",
+    )
+
+
+async def test_an_undo_that_is_impossible_is_named():
+    kill, restart = preview_drill(await injector_with(FaultMeans(signals=True)), "kill", 1).commands
+    assert kill.startswith("kill :6100 (")
+    assert restart == "# no restart: no --restart-cmd says how to start a node again"
+
+
+def test_without_a_leader_there_is_nothing_to_confirm():
+    with pytest.raises(FaultRefusedError, match="no node leads"):
+        preview_drill(SimulatedHost().tracker.injector, "kill", 1)
+
+
+def test_the_tui_does_not_start_with_an_unconfirmed_schedule():
+    flags = {"nodes": ",".join(NODES), "fault-cmd": "do {fault} {port}"}
+    flags["faults"] = "kill leader @1s for 2s; pause follower @3s; revive all @4s"
+    with pytest.raises(UsageError) as refusal:
+        check_faults(resolve("bench", flags, {}).settings)
+    assert str(refusal.value).splitlines()[1:-1] == [
+        "  do kill '{port}'  # @1s, leader",
+        "  do restart '{port}'  # @3s, leader",
+        "  do pause '{port}'  # @3s, follower",
+        "  do resume '{port}'  # @4s, follower",
+    ]
+    check_faults(resolve("bench", {**flags, "yes": True}, {}).settings)
