@@ -88,13 +88,16 @@ def make_demo(settings: Settings) -> DemoCluster | EtcdCluster:
     """
     ports: Sequence[int] | Literal["auto"] | None = "auto" if settings.demo_ports == () else settings.demo_ports
     common = (settings.demo_nodes, ports, settings.demo_election_timeout_ms, settings.demo_data)
+    heartbeat_ms, rtt_ms = settings.demo_heartbeat_ms, settings.demo_rtt_ms
     if settings.system == ETCD.facts.name:
         from confman_tui.demo.etcd import EtcdCluster
 
-        return EtcdCluster(*common, program=settings.etcd)
+        return EtcdCluster(
+            *common, program=settings.etcd, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms, relay=settings.demo_relay
+        )
     from confman_tui.demo.supervisor import DemoCluster
 
-    return DemoCluster(*common, fsync=settings.demo_fsync)
+    return DemoCluster(*common, fsync=settings.demo_fsync, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms)
 
 
 def _run(resolved: Resolved) -> int:
@@ -192,4 +195,4 @@ def _check_thresholds(resolved: Resolved) -> None:
 def _run_demo(settings: Settings) -> int:
     from confman_tui.demo.foreground import run_foreground
 
-    return run_foreground(make_demo(settings), try_print)
+    return run_foreground(make_demo(settings), try_print, settings.demo_timing)

@@ -10,8 +10,9 @@ from typing import Literal
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.errors import UsageError
 from confman_tui.demo.datafolder import DataFolder
+from confman_tui.demo.etcd_links import EtcdLinks
 from confman_tui.demo.processes import Node, Processes
-from confman_tui.faults.control import WithoutLinks
+from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.systems import ETCD
 
 LONGEST_TIMEOUT_MS = 50_000
@@ -22,8 +23,8 @@ KEPT_HISTORY = "1m"
 """Older values are dropped. etcd keeps all by default, and under load its space would be used up within minutes."""
 
 
-class EtcdCluster(WithoutLinks, Processes):
-    """Implements `DemoControl`, without faults of Raft links: they are etcd's own.
+class EtcdCluster(Processes):
+    """Implements `DemoControl`. Faults that drop single messages are refused: the relay sees only byte streams.
 
     Args:
         nodes: 1 to 9.
@@ -31,6 +32,9 @@ class EtcdCluster(WithoutLinks, Processes):
         election_timeout_ms: the first is etcd's: a node waits for a leader that long, or up to twice as long.
         data_dir: as for `DemoCluster`.
         program: etcd's file; None: the one on the PATH.
+        heartbeat_ms: None: a tenth of the election timeout.
+        rtt_ms: as for `DemoCluster`.
+        relay: whether Raft traffic goes through the relay even without a round-trip time, as link faults require.
 
     Raises:
         UsageError: there is no etcd, or a wrong argument.
@@ -47,6 +51,9 @@ class EtcdCluster(WithoutLinks, Processes):
         data_dir: Path | None = None,
         *,
         program: Path | None = None,
+        heartbeat_ms: int | None = None,
+        rtt_ms: int = 0,
+        relay: bool = False,
     ) -> None:
         super().__init__(nodes, ports, election_timeout_ms, data_dir)
         if election_timeout_ms[0] > LONGEST_TIMEOUT_MS:
@@ -60,12 +67,26 @@ class EtcdCluster(WithoutLinks, Processes):
                 "etcd; conda: conda install -c conda-forge etcd), or name its file with --etcd FILE."
             )
         self._program = str(Path(found).absolute())
+        self._heartbeat_ms = heartbeat_ms or election_timeout_ms[0] // HEARTBEATS
+        self._rtt_ms = rtt_ms
+        self._relayed = nodes > 1 and (relay or rtt_ms > 0)
+        self._links: EtcdLinks | None = None
+        self._relay_end_reported = False
 
     def _launch(self, node: Node, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
+        try:
+            if self._links is None:
+                self._links = EtcdLinks(folder.path, [path.name for path in folder.nodes], self._rtt_ms / 1000)
+                if self._relayed:
+                    self._links.start_relay()
+            self._links.heal(node.name)
+        except FaultRefusedError as error:
+            raise UsageError(f"{node.name} can't be started: {error}.") from None
+        self._links.connect(node.name)
         arguments = (f"--{name}={value}" for name, value in self._options(node).items())
         return start(
             "confman_tui.demo.etcd_node",
-            *(str(folder.path), self._program, *arguments),
+            *(str(node.folder), self._program, *arguments),
             output=log,
             own_session=True,
             inherit=folder.kept_open,
@@ -73,9 +94,7 @@ class EtcdCluster(WithoutLinks, Processes):
 
     def _options(self, node: Node) -> dict[str, object]:
         """etcd's own, by name."""
-        # Nodes talk through sockets in the cluster's folder, so that kept data does not depend on free ports.
         peers = {each.name: f"unix://{each.name}:0" for each in self._nodes.values()}
-        timeout_ms = self._election_timeout_ms[0]
         return {
             "name": node.name,
             "data-dir": node.folder / "data",
@@ -84,12 +103,69 @@ class EtcdCluster(WithoutLinks, Processes):
             "listen-peer-urls": peers[node.name],
             "initial-advertise-peer-urls": peers[node.name],
             "initial-cluster": ",".join(f"{name}={url}" for name, url in peers.items()),
-            "election-timeout": timeout_ms,
-            "heartbeat-interval": timeout_ms // HEARTBEATS,
+            "election-timeout": self._election_timeout_ms[0],
+            "heartbeat-interval": self._heartbeat_ms,
             "auto-compaction-retention": KEPT_HISTORY,
         }
 
     def stop(self, timeout_s: float = 0.0) -> None:
         """See `Processes.stop`. Nodes are killed: what they acknowledged is on the disk, and when all end in order, the
         last ones wait for the others in vain."""
-        super().stop(0.0)
+        with self._lock:
+            for node in self._nodes.values():
+                if node.process is not None:
+                    node.process.end(0.0)
+            if self._links is not None:
+                self._links.close()
+                self._links = None
+            super().stop(0.0)
+
+    def take_ended(self) -> tuple[EndedNode, ...]:
+        """See `DemoControl`. The end of the relay is reported for each node, because it cuts all their links."""
+        relay = self._links.relay if self._links is not None else None
+        if relay is None or relay.poll() is None or self._relay_end_reported:
+            return super().take_ended()
+        self._relay_end_reported = True
+        why = f"is cut off because the demo cluster's relay has ended ({relay.how_it_ended()}); start the program again"
+        return tuple(EndedNode(url, "relay ended", f"{url} {why}") for url in self.urls)
+
+    # -- faults of Raft links (NodeControl)
+
+    def isolate(self, node: str) -> None:
+        """Hold all bytes between the node and the others; it still serves clients."""
+        with self._lock:
+            self._links_of(node).cut(self._find(node).name, (other.name for other in self._nodes.values()))
+            self._find(node).isolated = True
+
+    def partition(self, node: str, peer: str) -> None:
+        """Hold all bytes between the two nodes."""
+        with self._lock:
+            self._links_of(node).cut(self._find(node).name, [self._find(peer).name])
+            self._find(node).impaired = True
+
+    def slow(self, node: str, seconds: float) -> None:
+        """Delay all bytes from the node to the others."""
+        with self._lock:
+            self._links_of(node).slow(self._find(node).name, seconds)
+            self._find(node).impaired = True
+
+    def heal(self, node: str) -> None:
+        """End the node's link faults; what was held is delivered."""
+        with self._lock:
+            found = self._find(node)
+            assert self._links is not None
+            self._links.heal(found.name)
+            found.isolated = found.impaired = False
+
+    def mute(self, node: str, share: float = 1.0) -> None:
+        """Refused."""
+        raise FaultRefusedError("mute, deafen and lose drop single messages, which a relay of byte streams can't do")
+
+    deafen = lose = mute
+
+    def _links_of(self, node: str) -> EtcdLinks:
+        if len(self._ports) == 1:
+            raise FaultRefusedError(f"{node} is the only node: there is nothing to isolate it from.")
+        self._running(node)
+        assert self._links is not None
+        return self._links

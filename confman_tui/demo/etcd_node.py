@@ -1,5 +1,5 @@
 """Starts etcd as a node that ends with the program: a process keeps its parent-death signal when it becomes another
-program. Arguments: the cluster's folder, etcd's file, and etcd's own arguments."""
+program. Arguments: the node's folder, etcd's file, and etcd's own arguments."""
 
 from __future__ import annotations
 

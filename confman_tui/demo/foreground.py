@@ -21,12 +21,13 @@ class _Ended(Exception):
     """A signal came."""
 
 
-def run_foreground(cluster: Processes, say: Callable[[str], None]) -> int:
+def run_foreground(cluster: Processes, say: Callable[[str], None], timing: str = "") -> int:
     """Run the cluster until SIGINT, SIGTERM or SIGHUP, then end it; returns the exit code. A second signal kills the
     nodes and ends the program at once.
 
     Must be called on the main thread, because of the signals. Nodes that die are not restarted. `say` gets lines for
-    the user. Raises UsageError if the cluster can't be started, and ClusterError if it does not get ready.
+    the user, ``timing`` among them. Raises UsageError if the cluster can't be started, and ClusterError if it
+    does not get ready.
     """
     ended = False
 
@@ -43,7 +44,7 @@ def run_foreground(cluster: Processes, say: Callable[[str], None]) -> int:
         try:
             cluster.start()
             started = True
-            _introduce(cluster, say)
+            _introduce(cluster, say, timing)
             while True:
                 for ended_node in cluster.take_ended():
                     say(ended_node.sentence)
@@ -57,7 +58,7 @@ def run_foreground(cluster: Processes, say: Callable[[str], None]) -> int:
             cluster.stop()
 
 
-def _introduce(cluster: Processes, say: Callable[[str], None]) -> None:
+def _introduce(cluster: Processes, say: Callable[[str], None], timing: str) -> None:
     if not cluster.wait_ready(READY_S):
         missing = [url for url in cluster.urls if not cluster.alive(url)]
         if missing:
@@ -68,6 +69,8 @@ def _introduce(cluster: Processes, say: Callable[[str], None]) -> None:
     for url in cluster.urls:
         say(f"  {url}  (process {pids[url]})" if url in pids else f"  {url}  (has ended)")
     say(f"  data and log files: {cluster.data_folder}")
+    if timing:
+        say(f"  {timing}")
     if cluster.system is CONFMAN:
         say(
             "  acknowledged writes are "

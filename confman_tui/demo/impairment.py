@@ -23,7 +23,9 @@ Send = Callable[[Message], None]
 class Impairment:
     """The state of a node's impairment, initially none. Used in the event loop of the links."""
 
-    def __init__(self) -> None:
+    def __init__(self, one_way_s: float = 0.0) -> None:
+        """``one_way_s``: the delay of all messages, which is no fault and stays after `heal`."""
+        self._one_way_s = one_way_s
         self._mute = False
         self._deaf = False
         self._delay_s = 0.0
@@ -40,10 +42,12 @@ class Impairment:
         self._loss = worse.loss or self._loss
 
     def heal(self) -> None:
-        """End all impairments, and send delayed messages at once, in order."""
+        """End all impairments, and send delayed messages as soon as the usual delay allows, in order."""
         self._mute = self._deaf = False
+        self._late = deque((due - self._delay_s, send, message) for due, send, message in self._late)
         self._delay_s = self._loss = 0.0
-        self._flush(float("inf"))
+        if self._late:
+            self._send_due()
 
     def close(self) -> None:
         """Drop all delayed messages."""
@@ -59,19 +63,19 @@ class Impairment:
         """Send a message after the delay, or drop it."""
         if self._mute:
             return
-        if not (self._delay_s or self._late):
+        if not (self._one_way_s or self._delay_s or self._late):
             send(message)
             return
         loop = asyncio.get_running_loop()
         # never before an earlier message: links keep the order
-        due = max(loop.time() + self._delay_s, self._late[-1][0] if self._late else 0.0)
+        due = max(loop.time() + self._one_way_s + self._delay_s, self._late[-1][0] if self._late else 0.0)
         self._late.append((due, send, message))
         if self._timer is None:
             self._timer = loop.call_at(due, self._send_due)
 
     def _send_due(self) -> None:
         loop = asyncio.get_running_loop()
-        self._flush(loop.time() + 0.001)  # timers have a resolution of milliseconds
+        self._flush(loop.time() + 0.0005)  # timers have a resolution of milliseconds
         if self._late:
             self._timer = loop.call_at(self._late[0][0], self._send_due)
 

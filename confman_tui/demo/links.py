@@ -88,7 +88,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
     Each message from another node goes to `on_message`, which passes it on to PySyncObj with `hand_over`.
     """
 
-    def __init__(self, name: str, peers: tuple[str, ...], silent_after_s: float) -> None:
+    def __init__(self, name: str, peers: tuple[str, ...], silent_after_s: float, rtt_s: float = 0.0) -> None:
         super().__init__(None, None, [])
         self.node = Node(name)
         self.peers = {peer: Node(peer) for peer in peers}
@@ -105,8 +105,9 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self._wake: dict[str, asyncio.Event] = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._server: asyncio.AbstractServer | None = None
-        self._isolated = False
-        self.impairment = Impairment()
+        self._cut_from: set[str] = set()
+        """The nodes with which no link is opened or accepted."""
+        self.impairment = Impairment(rtt_s / 2)
         """Impairments of the links while they are up."""
         self._loop: asyncio.AbstractEventLoop | None = None
 
@@ -136,18 +137,21 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
 
     # -- isolation
 
-    @property
-    def isolated(self) -> bool:
-        return self._isolated
-
     def isolate(self) -> None:
         """Cut all links in both directions until `heal`."""
-        self._isolated = True
+        self._cut_from.update(self.peers)
         self._cut()
+
+    def partition(self, peer: str) -> None:
+        """Cut the links with one node in both directions until `heal`."""
+        self._cut_from.add(peer)
+        for link in (self._outgoing.get(peer), *(link for link in self._incoming if link.peer is self.peers[peer])):
+            if link is not None:
+                link.abort()
 
     def heal(self) -> None:
         """Restore the links, and end all impairments."""
-        self._isolated = False
+        self._cut_from.clear()
         self.impairment.heal()
         for event in self._wake.values():
             event.set()
@@ -160,7 +164,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         node, wake = self.peers[name], self._wake[name]
         path = f"../{name}/{SOCKET_NAME}"
         while True:
-            if not self._isolated:
+            if name not in self._cut_from:
                 welcomed, lost = asyncio.Event(), asyncio.Event()
                 frames = _Frames(lambda _link, _message, e=welcomed: e.set(), lambda _link, e=lost: e.set())  # type: ignore[misc]
                 try:
@@ -183,7 +187,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         waiting = [self._loop.create_task(welcomed.wait()), self._loop.create_task(lost.wait())]
         try:
             await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
-            if welcomed.is_set() and not lost.is_set() and not self._isolated:
+            if welcomed.is_set() and not lost.is_set() and name not in self._cut_from:
                 self._outgoing[name] = frames
                 self._last_message[name] = self._loop.time()
                 self._set_connected(name, True)
@@ -208,12 +212,9 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self._incoming.discard(link)
 
     def _received(self, link: _Frames, message: Any) -> None:
-        if self._isolated:
-            link.abort()
-            return
         if link.peer is None:
             link.peer = self.peers.get(message) if isinstance(message, str) else None
-            if link.peer is None:
+            if link.peer is None or link.peer.id in self._cut_from:
                 link.abort()
                 return
             link.send("welcome")
@@ -221,7 +222,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
             return
         name = link.peer.id
         assert self._loop is not None
-        if self.impairment.loses_incoming(message):
+        if name in self._cut_from or self.impairment.loses_incoming(message):
             return
         self._last_message[name] = self._loop.time()
         if name in self._outgoing:

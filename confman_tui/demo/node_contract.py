@@ -31,10 +31,20 @@ class NodeOptions:
     """Whether the whole cluster is starting, so that the first election may come sooner."""
     fsync: bool = False
     """Whether data must be on the disk before it counts."""
+    heartbeat_ms: int | None = None
+    """None: 100 ms, or a fifth of the shortest election timeout if that is less."""
+    rtt_ms: int = 0
+    """The round-trip time that is added between all nodes."""
 
 
 class Isolate(msgspec.Struct, frozen=True, tag=True):
     """Cut the Raft links in both directions; HTTP keeps working."""
+
+
+class Partition(msgspec.Struct, frozen=True, tag=True):
+    """Cut the Raft link with one other node in both directions."""
+
+    peer: str
 
 
 class Impair(msgspec.Struct, frozen=True, tag=True):
@@ -54,4 +64,4 @@ class Heal(msgspec.Struct, frozen=True, tag=True):
     """Restore the Raft links, and end all impairments."""
 
 
-NodeCommand = Isolate | Impair | Heal
+NodeCommand = Isolate | Partition | Impair | Heal

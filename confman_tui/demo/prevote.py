@@ -22,10 +22,14 @@ ASK_AGAIN_S = 0.1
 class PreVote:
     """Postpones PySyncObj's elections on one node, by moving its election deadline, until a majority agrees."""
 
-    def __init__(self, internals: SyncObjInternals, links: Links, election_timeout_s: tuple[float, float]) -> None:
+    def __init__(
+        self, internals: SyncObjInternals, links: Links, election_timeout_s: tuple[float, float], rtt_s: float = 0.0
+    ) -> None:
         self._internals = internals
         self._links = links
         self._shortest, self._longest = election_timeout_s
+        self._ask_every_s = ASK_AGAIN_S + rtt_s
+        """Asking again discards the responses that are still in transit."""
         self._leader_sent_at = float("-inf")
         self._held: float | None = None
         """The deadline that was set to postpone an election; None while the leader's time is not over."""
@@ -64,7 +68,7 @@ class PreVote:
             self._internals.election_deadline = now - 1.0
             return
         if now >= self._ask_at:
-            self._ask_at = now + ASK_AGAIN_S
+            self._ask_at = now + self._ask_every_s
             self._ask(now)
         self._held = self._internals.election_deadline = now + self._longest
 

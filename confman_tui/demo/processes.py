@@ -84,7 +84,7 @@ class Processes:
         if not 1 <= nodes <= MAX_NODES:
             raise UsageError(f"--demo-nodes {nodes}: a demo cluster has 1 to {MAX_NODES} nodes.")
         low, high = election_timeout_ms
-        if not 100 <= low < high <= 60_000:
+        if not 100 <= low < high <= 120_000 or low > 60_000:
             raise UsageError(
                 f"--demo-election-timeout {low}-{high}: give two times in ms, the first the smaller, from 100 to 60000."
             )

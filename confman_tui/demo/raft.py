@@ -40,7 +40,7 @@ from confman_tui.systems import confman_metrics as names
 log = logging.getLogger(__name__)
 
 HEARTBEAT_S = 0.1
-"""Most seconds between a leader's heartbeats."""
+"""Default seconds between a leader's heartbeats."""
 MESSAGE_BYTES = 4 * 1024 * 1024
 """Approximate size of one message to a follower: both nodes hold it in memory. It grows with the largest entry and must
 exceed it, because PySyncObj would send a larger entry in parts, and marks the last part wrongly."""
@@ -61,10 +61,10 @@ class RaftNode:
         low, high = settings.election_timeout_s
         self._settings = settings
         self._store = store
-        self._links = Links(settings.name, settings.peers, silent_after_s=high)
+        self._links = Links(settings.name, settings.peers, silent_after_s=high, rtt_s=settings.rtt_ms / 1000)
         self._links.on_message = self._on_message
         self._links.before_sending = self._stamp
-        self._heartbeat = min(HEARTBEAT_S, low / 5)
+        self._heartbeat = settings.heartbeat_ms / 1000 if settings.heartbeat_ms else min(HEARTBEAT_S, low / 5)
         self._ping_every = min(0.5, low / 2)
         self._metrics = metrics = NodeMetrics()
         self._rounds = HeartbeatRounds(metrics, 1 + len(settings.peers))
@@ -109,7 +109,7 @@ class RaftNode:
         self._internals = SyncObjInternals(self._core)
         journal.on_largest = self._make_room_for
         self._leading = Leading(self._core, self._internals, self._links)
-        self._pre_vote = PreVote(self._internals, self._links, settings.election_timeout_s)
+        self._pre_vote = PreVote(self._internals, self._links, settings.election_timeout_s, settings.rtt_ms / 1000)
         self._pre_vote.on_answer = partial(metrics.response, names.PRE_VOTE)
 
     async def open(self) -> None:
@@ -128,6 +128,10 @@ class RaftNode:
     def isolate(self) -> None:
         """Cut the links to the other nodes until `heal`."""
         self._links.isolate()
+
+    def partition(self, peer: str) -> None:
+        """Cut the link with one node until `heal`."""
+        self._links.partition(peer)
 
     def impair(self, worse: Impair) -> None:
         """Impair the links to the other nodes until `heal`."""
@@ -370,7 +374,7 @@ class RaftNode:
 
     def _seconds_to_next_tick(self) -> float:
         now = clock()
-        due = [self._heartbeat, self._next_ping - now]
+        due = [min(self._heartbeat, HEARTBEAT_S), self._next_ping - now]
         if self._internals.is_leader:
             due.append(self._internals.next_heartbeat - now)
             if self._leading.notice_at is not None:

@@ -41,3 +41,5 @@ class RaftSettings:
     """Whether the whole cluster is starting: elect as soon as all nodes are connected, instead of after a timeout."""
     fsync: bool = False
     """Whether journal, term, vote and snapshot must be on the disk before they count, not only with the kernel."""
+    heartbeat_ms: int | None = None
+    rtt_ms: int = 0

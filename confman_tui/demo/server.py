@@ -13,6 +13,7 @@ import signal
 import socket
 import time
 from collections.abc import Generator
+from dataclasses import replace
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -34,6 +35,7 @@ from confman_tui.demo.node_contract import (
     Isolate,
     NodeCommand,
     NodeOptions,
+    Partition,
 )
 from confman_tui.demo.raft import RaftNode
 from confman_tui.demo.raft_model import RaftSettings
@@ -111,6 +113,7 @@ async def _serve(options: NodeOptions, listening: socket.socket) -> int:
     settings = RaftSettings(
         options.name, peers, (low / 1000, high / 1000), options.compact_after, options.first_election, options.fsync
     )
+    settings = replace(settings, heartbeat_ms=options.heartbeat_ms, rtt_ms=options.rtt_ms)
     try:
         raft = RaftNode(settings, store)
     except DamagedError as error:
@@ -143,6 +146,8 @@ async def _serve(options: NodeOptions, listening: socket.socket) -> int:
         match command:
             case Isolate():
                 raft.isolate()
+            case Partition(peer):
+                raft.partition(peer)
             case Impair():
                 raft.impair(command)
             case Heal():

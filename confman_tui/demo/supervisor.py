@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Literal
 
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.demo.datafolder import DataFolder
-from confman_tui.demo.node_contract import Heal, Impair, Isolate, NodeCommand, NodeOptions
+from confman_tui.demo.node_contract import Heal, Impair, Isolate, NodeCommand, NodeOptions, Partition
 from confman_tui.demo.processes import Node, Processes
 from confman_tui.faults.control import FaultRefusedError
 
@@ -29,6 +30,8 @@ class DemoCluster(Processes):
         data_dir: folder for the data, which is reused if it exists; None uses a temporary folder, removed by `stop`.
         compact_after: log entries after which a node writes a snapshot.
         fsync: whether nodes wait until data is on the disk before it counts.
+        heartbeat_ms: time between a leader's heartbeats; None: see `NodeOptions`.
+        rtt_ms: round-trip time that is added between all nodes.
 
     Raises:
         UsageError: a wrong argument.
@@ -43,14 +46,19 @@ class DemoCluster(Processes):
         *,
         compact_after: int = COMPACT_AFTER,
         fsync: bool = False,
+        heartbeat_ms: int | None = None,
+        rtt_ms: int = 0,
     ) -> None:
         super().__init__(nodes, ports, election_timeout_ms, data_dir)
         self._compact_after = compact_after
         self.fsync = fsync
+        self._heartbeat_ms = heartbeat_ms
+        self._rtt_ms = rtt_ms
 
     def _launch(self, node: Node, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
         urls = {each.name: each.url for each in self._nodes.values()}
         options = NodeOptions(node.name, urls, self._election_timeout_ms, self._compact_after, first, self.fsync)
+        options = replace(options, heartbeat_ms=self._heartbeat_ms, rtt_ms=self._rtt_ms)
         arguments = (node.name, str(node.folder))
         process = start("confman_tui.demo.node", *arguments, output=log, own_session=True, inherit=folder.kept_open)
         with contextlib.suppress(OSError):  # it has already ended, which `wait_ready` will notice
@@ -62,6 +70,11 @@ class DemoCluster(Processes):
     def isolate(self, node: str) -> None:
         """Cut the node's Raft links in both directions; its HTTP keeps working."""
         self._command(node, Isolate())
+
+    def partition(self, node: str, peer: str) -> None:
+        """Cut the Raft link between the two nodes in both directions."""
+        with self._lock:
+            self._command(node, Partition(self._find(peer).name))
 
     def mute(self, node: str) -> None:
         """Drop all Raft messages from the node; it still gets the others'."""
@@ -94,7 +107,7 @@ class DemoCluster(Processes):
                 process.send(command)
             except BrokenPipeError:
                 raise FaultRefusedError(f"{node} has just ended; restart it first.") from None
-            if isinstance(command, Impair):
+            if isinstance(command, Impair | Partition):
                 found.impaired = True
             else:
                 found.isolated, found.impaired = isinstance(command, Isolate), False

@@ -366,6 +366,11 @@ class ConfigurationChanged:
     routing: str | None = None
     """None: the scenario's own."""
     keepalive_s: float = KEEPALIVE_S
+    rtt_ms: int = 0
+    """The round-trip time added between the demo cluster's nodes (``--demo-rtt``)."""
+    election_timeout_ms: tuple[int, int] | None = None
+    """The range that the demo cluster's nodes use; None on any other cluster."""
+    heartbeat_ms: int | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -273,7 +273,7 @@ class Session:
         settings, processes = self.settings, None
         if demo:
             count, how = settings.demo_nodes, "with fsync" if settings.demo_fsync else "without fsync"
-            self.phase(Phase.STARTING, f"{count} demo node{'s' if count > 1 else ''}, {how}")
+            self.phase(Phase.STARTING, f"{count} demo node{'s' if count > 1 else ''}, {how}, {settings.demo_timing}")
             processes = await start_demo(self._make_demo, settings, self.stop_asked)
             try:
                 found = await find_cluster(settings, processes.urls)

@@ -7,8 +7,10 @@ from collections.abc import Iterable
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
-from confman_tui.settings.fault_kinds import ROLLING_RESTART
+from confman_tui.settings.demo_timing import settle_demo_timing
+from confman_tui.settings.fault_kinds import LINKS, ROLLING_RESTART
 from confman_tui.settings.fault_means import FLAGS, UNDOING, FaultMeans
+from confman_tui.settings.fault_schedule import RandomFaults, parse
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.load import CAPACITY_SCENARIO, TRIAL_S
@@ -30,7 +32,7 @@ from confman_tui.settings.setting import (
 from confman_tui.settings.workload_file import load_workload
 from confman_tui.systems import CONFMAN, ETCD
 
-_DEMO_FLAGS = ("etcd", "demo-nodes", "demo-ports", "demo-election-timeout", "demo-data", "demo-fsync")
+_DEMO_FLAGS = ("etcd", *(name for name in BY_NAME if name.startswith("demo-")))
 _DRILL_FLAGS = ("rounds", "fault", "max-unavailable")
 _WRITING_FLAGS = (
     "demo",
@@ -66,6 +68,8 @@ def make_consistent(draft: Draft) -> None:
     _settle_schemes(draft)
     _settle_demo_system(draft)
     _settle_demo_ports(draft)
+    settle_demo_timing(draft)
+    draft.values["demo_relay"] = _needs_relay(draft)
     draft.values["poll_alert_s"] = min(draft.values["poll_alert_s"], draft.values["poll_s"])
     _settle_series(draft)
     given = tuple(dict.fromkeys(draft.values["thresholds"]))
@@ -221,6 +225,19 @@ def _settle_demo_system(draft: Draft) -> None:
         values["demo_ports"] = ()  # at its usual ones may be the user's own
 
 
+def _needs_relay(draft: Draft) -> bool:
+    """The relay costs CPU, so the demo's etcd gets it only for a round-trip time or where a link fault may come."""
+    values = draft.values
+    if values["system"] != ETCD.facts.name or not (values["demo"] or draft.command == BENCH):
+        return False
+    if values["demo_rtt_ms"] or (draft.command == DRILL and values["fault"] in LINKS):
+        return True
+    if draft.command != BENCH:
+        return False
+    steps = parse(values["faults"]) if values["faults"] else ()
+    return not values["headless"] or (not isinstance(steps, RandomFaults) and any(one.kind in LINKS for one in steps))
+
+
 def _settle_demo_ports(draft: Draft) -> None:
     """There must be as many ports as nodes: if only one of the two is given, the other follows from it."""
     ports, count = draft.values["demo_ports"], draft.values["demo_nodes"]
@@ -340,7 +357,8 @@ def _check_flags_that_need_another(draft: Draft) -> None:
         if kind in means.commands and undoing not in means.commands:
             raise UsageError(f"--{kind}-cmd needs --{undoing}-cmd, which is run at the end, whatever happens")
     if draft.command == DRILL and (why := means.why_no_drill(values["fault"])):
-        raise UsageError(f"--fault {values['fault']}: {why}; --demo makes a cluster of its own")
+        advice = "" if values["demo"] else "; --demo makes a cluster of its own"
+        raise UsageError(f"--fault {values['fault']}: {why}{advice}")
     if values["fault"] == ROLLING_RESTART:
         _refuse(draft, ["rounds"], "{flag} does not apply to a rolling restart, which has one round per member")
     if not (values["allow_faults"] or means.elsewhere):

@@ -54,6 +54,8 @@ USUAL = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.STOP)
 ONE_WAY = (FaultKind.MUTE, FaultKind.DEAFEN)
 WORSE_LINKS = (FaultKind.SLOW, FaultKind.LOSE)
 """Kinds with an amount. They impair a node but don't take it away."""
+DROPS_MESSAGES = (*ONE_WAY, FaultKind.LOSE)
+"""Kinds that need access to single Raft messages."""
 AWAY = (*USUAL, *ONE_WAY)
 """Kinds that separate a node from the others."""
 CUT_OFF = (FaultKind.ISOLATE, *ONE_WAY)

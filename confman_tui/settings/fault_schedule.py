@@ -257,7 +257,16 @@ def draw(count: int, seed: int, length_s: float, nodes: int, means: FaultMeans) 
     if slot < _LEAST_SLOT_S or nodes < 2:
         why = "needs at least two nodes" if nodes < 2 else f"needs a run of at least {count * _LEAST_SLOT_S:g} s"
         raise ScheduleError(f"random:{count} {why}")
-    known = (FaultKind.PAUSE, FaultKind.KILL, FaultKind.ISOLATE, *ONE_WAY, FaultKind.SLOW, FaultKind.LOSE)
+    known: tuple[FaultKind, ...] = (
+        FaultKind.PAUSE,
+        FaultKind.KILL,
+        FaultKind.ISOLATE,
+        *ONE_WAY,
+        FaultKind.SLOW,
+        FaultKind.LOSE,
+    )
+    if not means.links:
+        known = known[:2]  # a seed keeps the schedule that it gave before etcd had link faults
     # where nothing is possible, `check` says why
     kinds = [kind for kind in known if not (means.why_not(kind) or means.why_not(UNDONE_BY[kind]))] or known
     # Only `random`: results of `choice` and the like have changed between versions of Python.

@@ -10,6 +10,7 @@ from confman_tui.load.run_model import SecondSample
 from confman_tui.load.saturation import CPU_LIMIT, Limit, over_limit
 from confman_tui.results.tables.sentences import reads_words
 from confman_tui.session.events import Phase
+from confman_tui.settings.options.demo import timing_text
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import Look
 from confman_tui.tui.frame import Frame, ReplayMark
@@ -319,6 +320,10 @@ def cluster(state: UiState, look: Look) -> list[Part]:
     of_ours = "demo cluster, fsync" if config.fsync else "demo cluster"
     of_ours = of_ours if config.demo else _nodes(len(config.nodes))
     parts.append(Part(of_ours, look.dim, 2, "demo", 7) if config.demo else Part(of_ours, look.dim, 7))
+    if config.rtt_ms:
+        parts.append(Part(f"RTT {config.rtt_ms} ms", look.warn, 1))
+    if timing := timing_text(config.election_timeout_ms, config.heartbeat_ms):
+        parts.append(Part(timing, look.dim, 9))
     if state.watched is not None:
         return parts
     data = f"{numbers.count(config.namespaces * config.keys_per_namespace)} keys · {numbers.size(config.payload_bytes)}"

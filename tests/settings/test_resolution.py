@@ -10,7 +10,17 @@ from confman_tui.settings import Rank, Settings, check_keys, resolve, themes
 from confman_tui.settings.options import SETTINGS
 
 _SECRET = "s3cret-of-the-test"
-_DERIVED = {"command", "words", "keys", "clean_tier", "user_steps", "payload_steps", "rate_steps", "workload_scenario"}
+_DERIVED = {
+    "demo_relay",
+    "command",
+    "words",
+    "keys",
+    "clean_tier",
+    "user_steps",
+    "payload_steps",
+    "rate_steps",
+    "workload_scenario",
+}
 """Fields that no setting fills by itself."""
 
 
@@ -122,6 +132,8 @@ _TEXTS = {
     "demo-nodes": "1",
     "demo-ports": "7001",
     "demo-election-timeout": "150-300",
+    "demo-heartbeat": "20",
+    "demo-rtt": "50ms",
     "demo-data": "kept",
     "demo-fsync": "true",
     "allow-faults": "true",

@@ -171,7 +171,7 @@ def test_users_out_of_range_name_the_range(text):
         (values.ports, "70000", "65535"),
         (values.ports, ",".join(map(str, range(7000, 7010))), "nine"),
         (values.election_timeout, "300-150", "lower one first"),
-        (values.election_timeout, "150", "150-300"),
+        (values.election_timeout, "150-", "500 or 150-300"),
         (values.election_timeout, "10-20", "50 to 60000"),
         (values.address(0), "::1:5557", "HOST:PORT"),
         (values.address(1), "[::1]:0", "from 1 to 65535"),

@@ -22,6 +22,7 @@ from confman_tui.results.tables.series_table import series_table
 from confman_tui.results.verdict import label_of
 from confman_tui.results.watch_words import pace_words
 from confman_tui.settings import Settings
+from confman_tui.settings.options.demo import timing_text
 
 FIGURES: dict[str, tuple[str, Callable[[Any], str]]] = {
     "req/s": ("rps", rate),
@@ -113,6 +114,7 @@ def kept_table(run: StoredRun) -> Table:
     what = [
         "demo cluster" if cluster.demo else cluster.context,
         fsync,
+        timing_text(cluster.election_timeout_ms, cluster.heartbeat_ms, cluster.rtt_ms),
         f"{cluster.system} {cluster.server_version}".strip(),
         *cluster.nodes,
     ]

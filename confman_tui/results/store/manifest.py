@@ -57,11 +57,17 @@ class Cluster(msgspec.Struct, frozen=True, kw_only=True):
     """Base URLs."""
     entry: str = ""
     demo: bool = False
-    """Whether it is the embedded demo cluster."""
+    """Whether it is the demo cluster."""
     fsync: bool | None = None
     """Whether the demo cluster waited for its disks; None on any other."""
     election_timeout_ms: tuple[int, int] | None = None
     """Range of the demo cluster's election timeout; None on any other."""
+    heartbeat_ms: int | None = None
+    """The demo cluster's heartbeat interval; None on any other."""
+    rtt_ms: int = 0
+    """The round-trip time added between the demo cluster's nodes."""
+    relay: bool = False
+    """Whether the Raft traffic of the demo's etcd went through the relay."""
     server_version: str = ""
     """Version of the server; empty if it does not report one."""
     system: str = "Confman"

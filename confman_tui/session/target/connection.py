@@ -159,6 +159,9 @@ class Connection:
             discover=settings.discover,
         )
         self.monitor = Monitor(watching, emit, self.on_view, clock)
+        if demo is not None:
+            longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
+            self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
         for client in (self.client, self._data_client):
             client.know_others(self.monitor.machine.names.others)
         self.watch = GeneratorWatch(self._cpu_meter(), self.monitor.take_loop_lag, emit, clock=clock)
@@ -185,7 +188,7 @@ class Connection:
 
     @property
     def fsync(self) -> bool | None:
-        """Whether the embedded cluster's nodes wait for their disks; None on any other cluster."""
+        """Whether the demo cluster's nodes wait for their disks; None on any other cluster."""
         return self._settings.demo_fsync if self.demo is not None and self.system is CONFMAN else None
 
     @property
@@ -225,7 +228,7 @@ class Connection:
     def on_view(self, view: ClusterView) -> None:
         """A poll ended."""
         self._pause_probe_while_full()
-        if self.demo is not None and len(view.answering) < len(self.nodes):
+        if self.demo is not None and (view.leader is None or len(view.answering) < len(self.nodes)):
             for ended in self.demo.take_ended():
                 notice = NoticeGiven(Level.ERROR, ended.sentence, self._clock(), node=ended.node, word=ended.word)
                 self._emit(notice)
@@ -385,6 +388,9 @@ class Connection:
             routing=settings.routing,
             keepalive_s=settings.keepalive_s,
             fsync=ours and settings.demo_fsync,
+            rtt_ms=settings.demo_rtt_ms if ours else 0,
+            election_timeout_ms=settings.demo_election_timeout_ms if ours else None,
+            heartbeat_ms=settings.demo_heartbeat_ms if ours else None,
             insecure=self.insecure,
             system=self.found.title,
         )

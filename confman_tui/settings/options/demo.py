@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -11,6 +12,21 @@ from confman_tui.settings import values
 from confman_tui.settings.setting import DEMO, POLLS, setting
 
 _option = partial(setting, "demo cluster")
+
+
+def timing_text(election_timeout_ms: Sequence[int] | None, heartbeat_ms: int | None, rtt_ms: int | None = 0) -> str:
+    """``election timeout 1000–2000 ms, heartbeat 100 ms, RTT 50 ms``, without what is unknown or zero."""
+    times = {
+        "election timeout": "–".join(map(str, election_timeout_ms or ())),
+        "heartbeat": heartbeat_ms,
+        "RTT": rtt_ms,
+    }
+    return ", ".join(f"{name} {ms} ms" for name, ms in times.items() if ms)
+
+
+def _whole_ms(*, zero: bool) -> Callable[[str], int]:
+    seconds = values.seconds(0.001, 10.0, f"{'0, or ' * zero}1 ms to 10 s", bare="ms", zero=zero)
+    return lambda text: round(seconds(text) * 1000)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -41,12 +57,30 @@ class DemoOptions:
     )
     """As many as there are nodes; empty: free ports are to be chosen; None: the usual ones if they are free."""
     demo_election_timeout_ms: tuple[int, int] = _option(
-        "--demo-election-timeout MS-MS",
+        "--demo-election-timeout MS[-MS]",
         POLLS | {DEMO},
-        "range of the random election timeout",
+        "range of the random election timeout; a single value means from it to twice it. etcd always uses that range, "
+        "from the first value",
         values.election_timeout,
         "1000-3000",
     )
+    """The range that the nodes really use."""
+    demo_heartbeat_ms: int = _option(
+        "--demo-heartbeat MS",
+        POLLS | {DEMO},
+        "time between the leader's heartbeats, at most a fifth of the election timeout (default: 100 or that fifth; "
+        "on etcd a tenth of the timeout)",
+        _whole_ms(zero=False),
+    )
+    demo_rtt_ms: int = _option(
+        "--demo-rtt MS",
+        POLLS | {DEMO},
+        "round-trip time to add between all demo nodes, such as 50ms; clients are not delayed",
+        _whole_ms(zero=True),
+        "0",
+    )
+    demo_relay: bool = False
+    """Whether the Raft traffic of the demo's etcd goes through the relay."""
     demo_data: Path | None = _option(
         "--demo-data DIR",
         POLLS | {DEMO},
@@ -59,3 +93,8 @@ class DemoOptions:
         "fsync each node's log, term and vote before acknowledging (default: not fsynced, which survives process "
         "crashes but not power loss)",
     )
+
+    @property
+    def demo_timing(self) -> str:
+        """The demo cluster's election timeout, heartbeat and round-trip time, for display."""
+        return timing_text(self.demo_election_timeout_ms, self.demo_heartbeat_ms, self.demo_rtt_ms)

@@ -114,15 +114,15 @@ def host_port(host: str, port: int) -> str:
 
 
 def election_timeout(value: str) -> tuple[int, int]:
-    """Least and most milliseconds of a random election timeout, as ``150-300``."""
-    low, _, high = tidy(value).partition("-")
+    """Least and most milliseconds of a random election timeout, as ``150-300``; a single time means up to twice it."""
+    low, dash, high = tidy(value).partition("-")
     least, most = 0.05, 60.0
     time = seconds(least, most, "", bare="ms")
     try:
-        found = round(time(low) * 1000), round(time(high) * 1000)
+        found = round(time(low) * 1000), round(time(high) * 1000) if dash else 2 * round(time(low) * 1000)
     except ValueError:
         found = (0, 0)
     if not 0 < found[0] < found[1]:
-        allowed = "two times in ms from 50 to 60000, the lower one first, such as 150-300"
+        allowed = "a time in ms from 50 to 60000 or two, the lower one first, such as 500 or 150-300"
         raise ValueError(f"{shown(value)} must be {allowed}")
     return found

@@ -1,0 +1,184 @@
+"""The process that carries the Raft traffic between the demo's etcd members, and delays or holds it.
+
+Each ordered pair of members has a socket of its own, so the relay knows both ends of a connection without reading it. A
+link is cut by holding its bytes, as TCP does while packets are dropped. Its argument is the folder for the sockets.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import math
+import os
+from collections import deque
+from collections.abc import Sequence
+from functools import partial
+from time import monotonic
+from typing import cast
+
+import msgspec
+
+from confman_tui.core import event_loop
+from confman_tui.core.child_process.inside import STDIN, STDOUT, end_with_program
+from confman_tui.core.child_process.pipes import MessagePipe, receive
+
+MAX_HELD_BYTES = 4 * 1024 * 1024
+"""For each direction of a connection. Beyond it the relay stops reading, so the sender has to wait."""
+_CHUNK_OVERHEAD = 128
+"""Bytes of memory that a held chunk needs besides its data."""
+
+
+class Network(msgspec.Struct, frozen=True):
+    """The state of all links. The relay responds with ``true`` once it applies."""
+
+    delay_s: dict[str, float]
+    """The one-way delay of what each member sends, by member name."""
+    cut: frozenset[tuple[str, str]] = frozenset()
+    """Pairs of members, in either order, between which nothing passes."""
+
+
+def socket_name(caller: str, callee: str) -> str:
+    """The relay's socket for the connections that one member opens to another."""
+    return f"{caller}-to-{callee}"
+
+
+class _End(asyncio.Protocol):
+    """The relay's connection with one member. What that member sends is passed on to `other`."""
+
+    other: _End
+
+    def __init__(self, relay: Relay, member: str) -> None:
+        self._relay = relay
+        self._member = member
+        self._transport: asyncio.Transport | None = None
+        self._held: deque[tuple[float, bytes]] = deque()
+        """Chunks with their arrival times. An empty one is the end of the stream."""
+        self._held_bytes = 0
+        self._timer: asyncio.TimerHandle | None = None
+        self._delay_s = 0.0
+        self._cut = self._congested = self._paused = False
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._transport = cast(asyncio.Transport, transport)
+        self._relay.ends.add(self)
+        self.apply_network()
+        self.other.forward()
+
+    def apply_network(self) -> None:
+        """Take over the present state of the link."""
+        network, pair = self._relay.network, (self._member, self.other._member)
+        self._delay_s, self._cut = network.delay_s[self._member], pair in network.cut or pair[::-1] in network.cut
+        self.forward()
+
+    def data_received(self, data: bytes) -> None:
+        target = self.other._transport
+        if target is not None and not (self._held or self._delay_s or self._cut or self.other._congested):
+            target.write(data)
+            return
+        self._held.append((monotonic(), data))
+        self._held_bytes += len(data) + _CHUNK_OVERHEAD
+        self.forward()
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self._transport = None
+        # Members keep reconnecting over a cut link: what they have given up on must not pile up.
+        if self._cut or self.other not in self._relay.ends:
+            self.close()
+        else:
+            self.data_received(b"")
+
+    def pause_writing(self) -> None:
+        self._congested = True
+
+    def resume_writing(self) -> None:
+        self._congested = False
+        self.other.forward()
+
+    def forward(self) -> None:
+        """Pass on the chunks that are due, and wait for the next."""
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+        target = self.other._transport
+        while self._held and target is not None and not (self._cut or self.other._congested):
+            if (wait_s := self._held[0][0] + self._delay_s - monotonic()) > 0:
+                # Timers have a resolution of milliseconds.
+                self._timer = asyncio.get_running_loop().call_later(math.ceil(wait_s * 1000) / 1000, self.forward)
+                break
+            _, data = self._held.popleft()
+            self._held_bytes -= len(data) + _CHUNK_OVERHEAD
+            if data:
+                target.write(data)
+            else:
+                self.close()
+        if self._transport is not None and self._paused != (self._held_bytes > MAX_HELD_BYTES):
+            self._paused = not self._paused
+            (self._transport.pause_reading if self._paused else self._transport.resume_reading)()
+
+    def close(self) -> None:
+        """Close the connections with both members, and drop what is held."""
+        for end in (self, self.other):
+            self._relay.ends.discard(end)
+            end._held.clear()
+            transport, end._transport = end._transport, None
+            if transport is not None:
+                transport.close()
+
+
+class Relay:
+    """All connections between the members. Member NAME listens on ``../NAME/NAME:0``."""
+
+    def __init__(self, network: Network) -> None:
+        self.network = network
+        self.ends: set[_End] = set()
+        self._dialing: set[asyncio.Task[None]] = set()
+
+    async def listen(self, members: Sequence[str]) -> None:
+        for pair in itertools.permutations(members, 2):
+            await asyncio.get_running_loop().create_unix_server(partial(self._accept, *pair), socket_name(*pair))
+
+    def apply(self, network: Network) -> None:
+        self.network = network
+        for end in tuple(self.ends):
+            end.apply_network()
+
+    def _accept(self, caller: str, callee: str) -> _End:
+        near, far = _End(self, caller), _End(self, callee)
+        near.other, far.other = far, near
+        self.ends.update((near, far))
+        task = asyncio.get_running_loop().create_task(self._dial(far, f"../{callee}/{callee}:0"))
+        self._dialing.add(task)
+        task.add_done_callback(self._dialing.discard)
+        return near
+
+    async def _dial(self, far: _End, path: str) -> None:
+        try:
+            await asyncio.get_running_loop().create_unix_connection(lambda: far, path)
+        except OSError:
+            far.close()
+        if far.other not in self.ends:
+            far.close()
+
+
+async def _serve(network: Network) -> None:
+    relay, ended = Relay(network), asyncio.Event()
+    await relay.listen(tuple(network.delay_s))
+
+    def on_network(changed: Network) -> None:
+        relay.apply(changed)
+        pipe.send(True)
+
+    pipe = MessagePipe(asyncio.get_running_loop(), STDIN, STDOUT, Network, on_network, ended.set)
+    pipe.send(True)
+    await ended.wait()
+
+
+def main() -> None:
+    """Serve until standard input ends."""
+    (folder,) = end_with_program()
+    os.chdir(folder)  # a socket's path may have only about a hundred characters
+    event_loop.run(_serve(receive(STDIN, Network)))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,36 @@
+"""The election timeout, heartbeat and round-trip time that the demo cluster's nodes really use."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from confman_tui.core.errors import UsageError
+from confman_tui.settings.origins import Draft
+from confman_tui.systems import ETCD
+
+MIN_HEARTBEATS = 5
+"""Heartbeats in the shortest election timeout; etcd refuses to start with fewer."""
+
+
+def settle_demo_timing(draft: Draft) -> None:
+    """Replace the requested times by the effective ones; raises UsageError if no leader could be kept with them."""
+    values, on_etcd = draft.values, draft.values["system"] == ETCD.facts.name
+    low, high = values["demo_election_timeout_ms"]
+    heartbeat = values["demo_heartbeat_ms"] or (low // 10 if on_etcd else min(100, low // MIN_HEARTBEATS))
+    if heartbeat * MIN_HEARTBEATS > low:
+        raise UsageError(
+            f"{draft.source('demo-heartbeat')}: {heartbeat} ms is too long for an election timeout of {low} ms; "
+            f"give at most a fifth of it, {low // MIN_HEARTBEATS} ms"
+        )
+    if on_etcd:
+        # etcd counts its timeout in whole heartbeats, and each member waits between one and two timeouts.
+        low -= low % heartbeat
+        high = 2 * low
+    if values["demo_rtt_ms"] >= low:
+        raise UsageError(
+            f"{draft.source('demo-rtt')}: votes would arrive after the election timeout of {low} ms; give a shorter "
+            "round-trip time or a longer --demo-election-timeout"
+        )
+    values["demo_election_timeout_ms"], values["demo_heartbeat_ms"] = (low, high), heartbeat
+    for name, text in (("demo-election-timeout", f"{low}-{high}"), ("demo-heartbeat", str(heartbeat))):
+        draft.origins[name] = replace(draft.origins[name], text=text)
