@@ -100,8 +100,8 @@ def make_demo(settings: Settings) -> DemoCluster | EtcdCluster:
     return DemoCluster(*common, fsync=settings.demo_fsync, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms)
 
 
-def _run(resolved: Resolved) -> int:
-    """Run the front end for the command. Each one needs slow imports, so only the chosen one is imported."""
+def check_settings(resolved: Resolved) -> None:
+    """Check the TLS files, thresholds and faults before anything is started; raises UsageError."""
     settings = resolved.settings
     if settings.ca_file is not None or settings.cert_file is not None:
         from confman_tui.clients.tls import TlsOptions
@@ -112,6 +112,12 @@ def _run(resolved: Resolved) -> int:
         from confman_tui.session.running.fault_plan import check_faults
 
         check_faults(settings)
+
+
+def _run(resolved: Resolved) -> int:
+    """Run the front end for the command. Each one needs slow imports, so only the chosen one is imported."""
+    settings = resolved.settings
+    check_settings(resolved)
     if settings.command == DEMO:
         return _run_demo(settings)
     if settings.command == WORKER:

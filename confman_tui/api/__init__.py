@@ -1,0 +1,26 @@
+"""Run benchmarks, drills and capacity searches from pytest and scripts. Keywords are the names of the flags.
+
+from confman_tui import api
+
+with api.demo() as cluster:
+    result = cluster.run(scenario="write-10u", duration="8s", faults="kill leader @2s for 3s")
+    assert result.passed, result.summary
+"""
+
+from confman_tui.api.cluster import Cluster, connect, demo
+from confman_tui.api.result import CheckResult, LeaderChange, Percentiles, Result, RunMetrics
+from confman_tui.core.errors import ClusterError, ConfmanTuiError, UsageError
+
+__all__ = [
+    "CheckResult",
+    "Cluster",
+    "ClusterError",
+    "ConfmanTuiError",
+    "LeaderChange",
+    "Percentiles",
+    "Result",
+    "RunMetrics",
+    "UsageError",
+    "connect",
+    "demo",
+]

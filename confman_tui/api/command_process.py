@@ -1,0 +1,79 @@
+"""The process behind an `api.Cluster`: reads commands from standard input and replies on standard output.
+
+It does not use the kernel's parent-death signal, which would leave faults and keys behind. When its input closes or the
+caller dies, it stops the command in progress as SIGTERM does on the command line, and ends.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import queue
+import select
+import signal
+import sys
+import threading
+import traceback
+
+from confman_tui.api.messages import CommandReply, CommandRequest
+from confman_tui.core import errors, signals
+from confman_tui.core.child_process import inside, pipes
+from confman_tui.core.foreign_variables import clean_environment
+from confman_tui.core.lacking import reason_of
+from confman_tui.core.paths import settle_home
+
+_CALLER_CHECK_MS = 500
+"""How often to check that the caller is alive, since a fork of it may keep the pipe open."""
+
+
+def _read_requests(requests: queue.SimpleQueue[CommandRequest | None], sink: int) -> None:
+    splitter, poll, caller_pid = pipes.MessageCutter(CommandRequest), select.poll(), int(sys.argv[1])
+    poll.register(inside.STDIN, select.POLLIN)
+    while os.getppid() == caller_pid:
+        if poll.poll(_CALLER_CHECK_MS):
+            if not (data := os.read(inside.STDIN, pipes.CHUNK)):
+                break
+            for request in splitter.feed(data):
+                requests.put(request)
+    # Nobody may be left to read a reply, and a full pipe would block this process for ever.
+    os.dup2(inside.STDERR, sink)
+    requests.put(None)
+    os.kill(os.getpid(), signal.SIGTERM)
+
+
+def main() -> None:
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)  # the caller may ignore it
+    signals.stand()
+    sink = inside.keep_output_for_messages()
+    clean_environment()
+    settle_home()
+    requests: queue.SimpleQueue[CommandRequest | None] = queue.SimpleQueue()
+    threading.Thread(target=_read_requests, args=(requests, sink), daemon=True).start()
+    from confman_tui.api.commands import CommandRunner  # slow to import
+
+    runner = CommandRunner()
+
+    def end(number: int, frame: object) -> None:
+        signals.stand()
+        runner.close()
+        signals.end(errors.EXIT_INTERRUPTED)
+
+    for number in signals.heeded():
+        signal.signal(number, end)
+    while (request := requests.get()) is not None:
+        try:
+            reply = runner.run(request)
+        except errors.ConfmanTuiError as error:
+            reply = CommandReply(error.exit_code, str(error))
+        except Exception as error:
+            reason = reason_of(error)
+            reply = CommandReply(
+                reason.code, traceback.format_exc() if reason.code == errors.EXIT_CRASH else reason.text
+            )
+        with contextlib.suppress(OSError):
+            pipes.send(sink, reply)
+    end(0, None)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,129 @@
+"""Typed access to the JSON documents of a command."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Any
+
+from confman_tui.core.errors import EXIT_OK
+
+
+@dataclass(frozen=True, slots=True)
+class Percentiles:
+    """Latencies of successful requests in milliseconds; None if no request succeeded."""
+
+    p50_ms: float | None
+    p90_ms: float | None
+    p95_ms: float | None
+    p99_ms: float | None
+    p999_ms: float | None
+    max_ms: float | None
+
+
+@dataclass(frozen=True, slots=True)
+class LeaderChange:
+    """One election during a run."""
+
+    old_leader: str | None
+    new_leader: str | None
+    cause: str
+    """As ``cause`` in the JSON, such as ``injected`` or ``spurious``."""
+    write_downtime_s: float | None
+    """None if it could not be measured."""
+    uncertainty_s: float | None
+    """The ± of the write downtime."""
+    client_stall_s: float | None
+
+
+@dataclass(frozen=True, slots=True)
+class CheckResult:
+    """The finding of one check, such as ``durability``."""
+
+    check: str
+    status: str
+    """As ``status`` of a finding in the JSON, such as ``passed``, ``warning`` or ``failed``."""
+    summary: str
+    metrics: dict[str, Any]
+
+
+@dataclass(frozen=True, slots=True)
+class RunMetrics:
+    """What one run measured: a scenario, the load of a drill, or a step of a series or capacity search."""
+
+    name: str
+    run_id: str | None
+    """The ID of the saved run, for ``compare`` and ``report``."""
+    requests: int
+    failures: int
+    throughput: float
+    """Successful requests per second."""
+    percentiles: Percentiles
+    elections: tuple[LeaderChange, ...]
+    findings: tuple[CheckResult, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Result:
+    """The outcome of a command, whether it passed or failed."""
+
+    exit_code: int
+    """What the command line would exit with."""
+    summary: str
+    """What the command line would print, followed by the reasons for an exit code other than 0."""
+    json: dict[str, Any] = field(repr=False)
+    """What the command line would print with ``--json``."""
+    runs: tuple[RunMetrics, ...] = field(repr=False)
+    log: tuple[str, ...] = field(repr=False)
+    """The lines that the command line would print on standard error."""
+
+    @property
+    def passed(self) -> bool:
+        """Whether the exit code is 0, which includes "passed with warnings"."""
+        return self.exit_code == EXIT_OK
+
+    @property
+    def throughput(self) -> float:
+        """Successful requests per second; raises ValueError unless there was exactly one run."""
+        return self._only_run().throughput
+
+    @property
+    def percentiles(self) -> Percentiles:
+        """The run's latencies; raises ValueError unless there was exactly one run."""
+        return self._only_run().percentiles
+
+    @property
+    def capacity(self) -> float | None:
+        """The highest sustained requests per second of a capacity search; None if no rate was sustained."""
+        return self.json.get("capacity_rps")
+
+    @property
+    def elections(self) -> tuple[LeaderChange, ...]:
+        """The elections of all runs, in order."""
+        return tuple(election for run in self.runs for election in run.elections)
+
+    @property
+    def findings(self) -> tuple[CheckResult, ...]:
+        """The findings of all runs, in order. Those of `Cluster.status` are in its `json`."""
+        return tuple(finding for run in self.runs for finding in run.findings)
+
+    def _only_run(self) -> RunMetrics:
+        if len(self.runs) != 1:
+            raise ValueError(f"this result has {len(self.runs)} runs, not one: read the metrics of each in .runs")
+        return self.runs[0]
+
+
+def run_metrics(scenario: dict[str, Any]) -> RunMetrics:
+    """Convert the JSON document of a scenario."""
+    latencies_us = (scenario[f"{name}_us"] for name in ("p50", "p90", "p95", "p99", "p999", "max"))
+    election_fields = ("old_leader", "new_leader", "cause", "without_writes_s", "uncertainty_s", "client_stall_s")
+    finding_fields = ("check", "status", "summary", "metrics")
+    return RunMetrics(
+        scenario["name"],
+        scenario["run_id"],
+        scenario["requests"],
+        scenario["failures"],
+        scenario["rps"],
+        Percentiles(*(None if latency is None else latency / 1000 for latency in latencies_us)),
+        tuple(LeaderChange(*(election[name] for name in election_fields)) for election in scenario["elections"]),
+        tuple(CheckResult(*(finding[name] for name in finding_fields)) for finding in scenario["findings"]),
+    )
