@@ -116,10 +116,6 @@ class Engine:
         """
         self._post(partial(self._stop_all, within_s))
 
-    def set_users(self, count: int) -> None:
-        """Change the number of users of the present run; nothing happens when nothing runs."""
-        self._post(lambda: self._run.set_users(count) if self._run is not None else None)
-
     def set_rate(self, rate: float) -> None:
         """Change the rate of the present run, in requests per second. Requests that are already due stay due. Does
         nothing without a run or in a closed loop."""

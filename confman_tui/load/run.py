@@ -49,8 +49,7 @@ class EngineDefect(RuntimeError):
 
 
 class Run:
-    """One run. `execute` is called once, in a greenlet; `stop`, `set_users` and `set_rate` from other greenlets of that
-    thread."""
+    """One run. `execute` is called once, in a greenlet; `stop` and `set_rate` from other greenlets of that thread."""
 
     def __init__(
         self,
@@ -76,9 +75,6 @@ class Run:
         self._late_s = late_write_s(None)
         """A request that has been in flight for longer is reported as trouble."""
         self._users = plan.users
-        self._wanted_users = plan.users
-        self._resize = Event()
-        """Set when the wanted number of users has changed."""
         self._cpu_then = 0.0
         self.began: float | None = None
         """When the first users started; None before. Read by other threads."""
@@ -94,11 +90,6 @@ class Run:
         self._cut_off_s = min(self._cut_off_s, inf if within_s is None else within_s)
         self._context.stopping = True
         self._end.set()
-
-    def set_users(self, count: int) -> None:
-        """Change the number of users while it runs; in force within about a second."""
-        self._wanted_users = count
-        self._resize.set()
 
     def set_rate(self, rate: float) -> None:
         """Change an open loop's pace from now on; nothing happens in a closed loop."""
@@ -140,9 +131,9 @@ class Run:
                 self.began = started
                 self._cpu_then = time.thread_time()
                 sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
-                self._resize.clear()
-                runner.start(self._wanted_users, spawn_rate=spawn_rate(self._wanted_users))
-                helpers += [*sampling, self._spawn(self._follow_number_of_users)]
+                helpers += sampling
+                runner.start(plan.users, spawn_rate=spawn_rate(plan.users))
+                runner.spawning_greenlet.link_exception(self._on_dead_greenlet)
                 self._end.wait(None if seconds is None else started + seconds - now())
                 outcome = self._finish(environment, sampling)
                 if files is None:
@@ -183,18 +174,6 @@ class Run:
         if counted != expected:
             raise EngineDefect(f"Locust counted {counted} requests and the recorder {expected}.")
         return outcome
-
-    def _follow_number_of_users(self) -> None:
-        """Start or stop users when the wanted number changes. One change at a time: Locust loses count of its users
-        when the next change interrupts one."""
-        runner = self._runner
-        while True:
-            changing = runner.spawning_greenlet
-            changing.link_exception(self._on_dead_greenlet)
-            changing.join()
-            self._resize.wait()
-            self._resize.clear()
-            runner.start(self._wanted_users, spawn_rate=spawn_rate(self._wanted_users))
 
     def _wait_for_requests(self) -> bool:
         """Wait for the requests in flight before Locust stops its users: its ``stop`` inspects the stack, which holds

@@ -272,20 +272,6 @@ def test_redirected_requests_are_counted_separately(engine, server, inside):
         assert 20_000 <= outcome.redirect_p50_us < outcome.p50_us
 
 
-def test_the_number_of_users_changes_while_it_runs(engine, server):
-    engine.set_targets(server.url, (server.url,))
-    future = engine.run(plan(users=1, seconds=None), on_sample=lambda _: None)
-    engine.set_users(6)
-    engine.set_users(3)
-    for count in (4, 2):
-        engine.set_users(count)
-        wait_until(lambda wanted=count: engine.health().users == wanted)  # type: ignore[misc]
-    engine.stop_run()
-    outcome = future.result(DEADLINE_S)
-    assert outcome.failures == 0
-    assert outcome.requests == server.control()["put"]
-
-
 def test_one_run_at_a_time(engine, server):
     engine.set_targets(server.url, (server.url,))
     first = engine.run(plan(seconds=None), on_sample=lambda _: None)

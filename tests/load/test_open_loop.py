@@ -204,12 +204,10 @@ def test_a_closed_loop_has_no_rate_and_takes_none(engine, server):
     assert all(sample.rate is None and sample.uncorrected_p99_us is None for sample in samples)
 
 
-def test_fewer_users_end_at_once_though_nothing_is_due(engine, server):
+def test_a_stop_ends_the_users_at_once_though_nothing_is_due(engine, server):
     engine.set_targets(server.url, (server.url,))
     future = engine.run(plan(users=6, seconds=None, rate=0.01), on_sample=lambda _: None)
     wait_until(lambda: engine.health().users == 6)
-    engine.set_users(2)
-    wait_until(lambda: engine.health().users == 2)
     engine.stop_run()
     outcome = future.result(DEADLINE_S)
     assert outcome.requests == 1

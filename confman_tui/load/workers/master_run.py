@@ -92,10 +92,6 @@ class DistributedRun:
         self._troubles: list[str] = []
         self._seconds: MergedSeconds | None = None
         """None before it begins."""
-        self._wanted_users = plan.users
-        self._rate = plan.rate
-        self._resize = Event()
-        self._resize.set()
         self.began: float | None = None
         """The start that was set for the workers; None before. Read by other threads."""
 
@@ -119,14 +115,8 @@ class DistributedRun:
             for worker in self._workers:
                 self._master.send(worker, self._end_run)
 
-    def set_users(self, count: int) -> None:
-        """Change the number of users while it runs; in force within about a second."""
-        self._wanted_users = count
-        self._resize.set()
-
     def set_rate(self, rate: float) -> None:
         """Open loop: change the rate of all users together."""
-        self._rate = rate
         for worker, users in zip(self._workers, self._users_of(self._workers), strict=True):
             self._master.send(worker, UseRate(self._part(rate, users)))
 
@@ -272,12 +262,12 @@ class DistributedRun:
 
     def _users_of(self, workers: list[WorkerRecord]) -> list[int]:
         """How many users each worker has: Locust assigns them in turn."""
-        users, count = self._wanted_users, len(workers)
+        users, count = self._plan.users, len(workers)
         return [users // count + (index < users % count) for index in range(count)]
 
     def _part(self, rate: float, users: int) -> float:
         """The part of the total rate that this number of users makes."""
-        return rate * users / max(self._wanted_users, 1)
+        return rate * users / max(self._plan.users, 1)
 
     def _drive(self, environment: Any, runner: Any, files: CsvFiles | None, helpers: list[Any]) -> RunOutcome:
         plan, master = self._plan, self._master
@@ -291,7 +281,7 @@ class DistributedRun:
         # the targets may have changed while the workers got ready
         self.set_targets(self._board.current)
         ticking = self._spawn(self._tick, seconds)
-        helpers += [ticking, self._spawn(self._keep_number_of_users)]
+        helpers += [ticking, self._spawn(runner.start, plan.users, spawn_rate(plan.users))]
         left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()
         if self._workers:
             self._end.wait(left)
@@ -353,20 +343,6 @@ class DistributedRun:
             return ""
         more = len(self._troubles) - 1
         return self._troubles[0] + (f" (and {more} more)" if more else "")
-
-    def _keep_number_of_users(self) -> None:
-        """Change the number of users, one change at a time: Locust loses count of its users when a change is
-        interrupted."""
-        runner = self._master.runner
-        users = self._plan.users
-        while True:
-            self._resize.wait()
-            self._resize.clear()
-            count = self._wanted_users
-            runner.start(count, spawn_rate=spawn_rate(count))
-            if self._rate is not None and count != users:
-                self.set_rate(self._rate)  # each worker's part of the rate follows its number of users
-            users = count
 
     def _tick(self, seconds: MergedSeconds) -> None:
         due = now() + TICK_S

@@ -222,18 +222,6 @@ def test_stopping_waits_for_what_is_in_flight_and_shows_it(engine, server):
     assert not engine.health().running
 
 
-def test_the_number_of_users_changes_while_it_runs(engine, server):
-    engine.set_targets(server.url, (server.url,))
-    future = engine.run(replace(plan(users=1, seconds=None, wait_s=(0.01, 0.01)), workers=2), on_sample=lambda _: None)
-    for count in (6, 3):
-        engine.set_users(count)
-        wait_until(lambda wanted=count: engine.health().users == wanted)  # type: ignore[misc]
-    engine.stop_run()
-    outcome = future.result(DEADLINE_S)
-    assert outcome.failures == 0
-    assert outcome.requests == server.control()["put"]
-
-
 def test_an_open_loop_is_one_schedule_over_all_workers(engine, server):
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
