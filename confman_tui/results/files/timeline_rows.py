@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import reduce
 from itertools import pairwise
 from pathlib import Path
 
@@ -13,6 +14,7 @@ from confman_tui.results.files.csv_tables import Row, read_table
 from confman_tui.results.files.formats import DAMAGE
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.results.formatting import from_iso, one_line
+from confman_tui.results.seconds_bucket import LONG_S, SecondsBucket
 
 MOST_ROWS = 200_000
 """Most rows, more than two days; further ones are left out."""
@@ -28,23 +30,12 @@ _LONGEST_SECOND = 3600.0
 """A row that lasts longer than this can't be this program's."""
 
 
-@dataclass(frozen=True, slots=True)
-class TimelineRow:
-    """One second of a run."""
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TimelineRow(SecondsBucket):
+    """One second of a saved run, which lasts up to the next row, with the cluster's state."""
 
-    at: float
-    """When it began, in seconds since the epoch."""
-    seconds: float
-    """Its length, up to the next row."""
     users: int
-    reads_ok: int
     writes_ok: int
-    failed: Mapping[Cause, int]
-    """Only the causes that occurred."""
-    p50_us: int | None
-    p95_us: int | None
-    p99_us: int | None
-    max_us: int | None
     leader: str | None
     """Base URL; None when none was known."""
     term: int | None
@@ -57,33 +48,29 @@ class TimelineRow:
     """Requests per second asked for; None in a closed loop."""
     states: Mapping[str, NodeState]
     """By the node's name (``127.0.0.1:6100``)."""
-    merged: int = 1
-    """How many rows of the file it stands for."""
 
     @property
-    def start(self) -> float:
-        """The same as ``at``."""
-        return self.at
+    def at(self) -> float:
+        return self.start
 
     @property
-    def end(self) -> float:
-        """In seconds since the epoch."""
-        return self.at + self.seconds
+    def reads_ok(self) -> int:
+        return self.ok - self.writes_ok
 
-    @property
-    def stood_still(self) -> bool:
-        """Whether it covers a stall of the generator."""
-        return self.seconds > 1.5 * self.merged
+    def lasting(self, seconds: float) -> TimelineRow:
+        """Return the row with another length."""
+        return replace(self, end=self.start + seconds, seconds=seconds, stood_still=seconds > LONG_S)
 
-    @property
-    def ok(self) -> int:
-        """Requests that succeeded."""
-        return self.reads_ok + self.writes_ok
 
-    @property
-    def failures(self) -> int:
-        """Requests that failed."""
-        return sum(self.failed.values())
+def merge_rows(rows: Sequence[TimelineRow]) -> TimelineRow:
+    """Merge consecutive rows into one, which has the cluster's state of the first."""
+    merged = reduce(TimelineRow.merged, rows)
+    return replace(
+        merged,
+        writes_ok=sum(row.writes_ok for row in rows),
+        without_writes=any(row.without_writes for row in rows),
+        stood_still=merged.seconds > LONG_S * len(rows),
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -144,7 +131,7 @@ def _with_lengths(rows: list[TimelineRow], end: float | None) -> tuple[TimelineR
     last = rows[-1]
     known = end is not None and 0 < end - last.at < 2.0
     length = end - last.at if known and end is not None else 1.0
-    return (*(replace(row, seconds=after.at - row.at) for row, after in pairwise(rows)), replace(last, seconds=length))
+    return (*(row.lasting(after.at - row.at) for row, after in pairwise(rows)), last.lasting(length))
 
 
 def _row(cells: Row) -> TimelineRow:
@@ -169,17 +156,13 @@ def _row(cells: Row) -> TimelineRow:
     }
     marks = tuple(one_line(mark) for mark in (cells.get("marks") or "").split("; ") if mark)
     rate = float(cells.get("rate") or 0.0)
+    start, writes_ok = from_iso(cells["time"] or ""), number("writes_ok") or 0
+    ok = (number("reads_ok") or 0) + writes_ok
     return TimelineRow(
-        at=from_iso(cells["time"] or ""),
-        seconds=1.0,
+        *(start, start + 1.0, 1.0, ok, ok, failed, sum(failed.values())),
+        *(number("p50_us"), number("p95_us"), number("p99_us"), number("max_us")),
         users=number("users") or 0,
-        reads_ok=number("reads_ok") or 0,
-        writes_ok=number("writes_ok") or 0,
-        failed=failed,
-        p50_us=number("p50_us"),
-        p95_us=number("p95_us"),
-        p99_us=number("p99_us"),
-        max_us=number("max_us"),
+        writes_ok=writes_ok,
         leader=one_line(cells.get("leader") or "", 120) or None,
         term=number("term"),
         without_writes=cells.get("without_writes") == "1",

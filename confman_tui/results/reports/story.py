@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 from itertools import cycle, groupby, starmap
 from math import ceil
 
 from confman_tui.cluster.states import STATE_WORDS, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
-from confman_tui.load.run_model import Cause
 from confman_tui.results.account import Account, Happening, Name, outage_words
-from confman_tui.results.files.timeline_rows import Timeline, TimelineRow
+from confman_tui.results.files.timeline_rows import Timeline, TimelineRow, merge_rows
 from confman_tui.results.formatting import one_line, short_node
 from confman_tui.results.graphs.model import Mark
 from confman_tui.results.model import Outage
@@ -93,7 +91,7 @@ def story_of(
     return Story(
         origin=origin,
         length_s=end - origin,
-        rows=rows if step == 1 else tuple(_together(rows[at : at + step]) for at in range(0, len(rows), step)),
+        rows=rows if step == 1 else tuple(merge_rows(rows[at : at + step]) for at in range(0, len(rows), step)),
         row_s=step,
         lanes=(*_lanes(roles, origin, end, account.member_name), *writes),
         gaps=gaps,
@@ -141,24 +139,3 @@ def _gap(outage: Outage, origin: float, end: float, name: Name) -> Span:
 def node_class(name: str, nodes: Sequence[str]) -> str:
     """The CSS class of a node's colour."""
     return f"node-{nodes.index(name)}" if name in nodes else "node-other"
-
-
-def _together(rows: Sequence[TimelineRow]) -> TimelineRow:
-    """Several seconds of a long run as one row: counts are added up, and of percentiles the greatest is kept."""
-
-    def greatest(name: str) -> int | None:
-        return max((value for row in rows if (value := getattr(row, name)) is not None), default=None)
-
-    return replace(
-        rows[0],
-        merged=len(rows),
-        seconds=sum(row.seconds for row in rows),
-        reads_ok=sum(row.reads_ok for row in rows),
-        writes_ok=sum(row.writes_ok for row in rows),
-        failed=sum((Counter(row.failed) for row in rows), Counter[Cause]()),
-        without_writes=any(row.without_writes for row in rows),
-        p50_us=greatest("p50_us"),
-        p95_us=greatest("p95_us"),
-        p99_us=greatest("p99_us"),
-        max_us=greatest("max_us"),
-    )

@@ -16,6 +16,8 @@ from confman_tui.results.store.manifest import Manifest, read_manifest, write_ma
 
 RUNS = "runs"
 """The folder of all kept runs, in the output folder."""
+EVENTS = "events.ndjson.gz"
+"""The file of a run that is replayed."""
 _MOST_ALIKE = 10_000
 """Most runs of one scenario that may begin in the same second, including those of other programs."""
 

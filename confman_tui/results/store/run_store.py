@@ -67,7 +67,7 @@ class StoredRun:
         Raises:
             ResultsError: the file is damaged.
         """
-        path = self._path_or_none("summary.json")
+        path = self.path_or_none("summary.json")
         return None if path is None else read_summary(path)[0]
 
     def drill(self) -> DrillEnded | None:
@@ -76,7 +76,7 @@ class StoredRun:
         Raises:
             ResultsError: the file is damaged.
         """
-        path = self._path_or_none("drill.json") if self.manifest.kind == "drill" else None
+        path = self.path_or_none("drill.json") if self.manifest.kind == "drill" else None
         return None if path is None else read_drill(path)
 
     def series(self) -> Series | None:
@@ -88,7 +88,7 @@ class StoredRun:
         if self.manifest.kind not in ("series", "sweep"):
             return None
         for kind in (ending[1:] for ending in ENDINGS):
-            if (path := self._path_or_none(kind)) is not None:
+            if (path := self.path_or_none(kind)) is not None:
                 return read_series(path)
         return None
 
@@ -98,7 +98,7 @@ class StoredRun:
         Raises:
             ResultsError: the file is damaged.
         """
-        path = self._path_or_none(kind)
+        path = self.path_or_none(kind)
         if path is None:
             return None
         try:
@@ -106,7 +106,8 @@ class StoredRun:
         except DAMAGE as error:
             raise error if isinstance(error, ResultsError) else ResultsError(f"{path} is broken") from error
 
-    def _path_or_none(self, kind: str) -> Path | None:
+    def path_or_none(self, kind: str) -> Path | None:
+        """Like `path`, but None if the run has no such file."""
         try:
             return self.path(kind)
         except ResultsError:

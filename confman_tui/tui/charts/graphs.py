@@ -9,6 +9,7 @@ from itertools import pairwise
 
 from confman_tui.results.graphs.model import Axis, Graph, Line, Unit
 from confman_tui.results.graphs.over_time import failure_lines, latency_lines, points_of
+from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.tui.charts.axis import TimeAxis, clock_words
 from confman_tui.tui.charts.marks import keep_apart, mark_outages
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, term_role
@@ -21,7 +22,6 @@ from confman_tui.tui.charts.ticks import (
 )
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.moments import WARMUP
-from confman_tui.tui.history.samples import SecondsBucket
 
 MOST_POINTS = 120
 """Most points per series: more would cost time without showing more."""
@@ -185,7 +185,7 @@ class ThroughputPlot(TimePlot):
         """A column for each cell with failures, with the causes stacked, each at least one cell high."""
         columns = max(width - LEFT, 1)
         per_cell, per_row = axis.span / columns, spec.y_high / rows
-        lines = failure_lines([one for one in buckets if any(one.failed)], axis.start, SecondsBucket.worst_failures)
+        lines = failure_lines([one for one in buckets if one.failed], axis.start, SecondsBucket.worst_failures)
         filled: Counter[float] = Counter()
         for cause, line in lines.items():
             xs, ys = list[float](), list[float]()

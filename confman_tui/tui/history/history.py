@@ -14,13 +14,14 @@ from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState
 from confman_tui.results.account import Account
 from confman_tui.results.roles import MOST_KEPT
+from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.track import Track
 from confman_tui.session import events
 from confman_tui.tui.history.acks import AckStore
 from confman_tui.tui.history.health import HealthStore
 from confman_tui.tui.history.moments import WARMUP, Moment, ScenarioSpan
 from confman_tui.tui.history.reads import ReadStore
-from confman_tui.tui.history.samples import SampleStore, SecondsBucket, merge_buckets
+from confman_tui.tui.history.samples import SampleStore, merge_buckets
 
 HEALTH_S = 600
 """For how many seconds each node's slowest poll is kept."""

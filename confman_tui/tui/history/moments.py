@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.results.model import Outage
-from confman_tui.tui.history.samples import SecondsBucket
+from confman_tui.results.seconds_bucket import SecondsBucket
 
 WARMUP = "warm-up"
 """Name of a scenario's span during its warm-up, when figures do not count yet."""

@@ -7,11 +7,11 @@ from threading import Event as Stop
 
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.store.run_folder import EVENTS
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.session.event_log.event_reader import EventsReader
-from confman_tui.session.events import Event, SampleRecorded, ScenarioEnded, ScenarioStarted
+from confman_tui.session.events import SampleRecorded, ScenarioEnded, ScenarioStarted
 from confman_tui.tui.history.history import History
-from confman_tui.tui.kept_runs.replaying import FILE
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +34,7 @@ def course(stored: StoredRun, result: ScenarioResult | None, stop: Stop) -> Cour
         stop: set when the result is no longer needed.
     """
     try:
-        reader = EventsReader(stored.path(FILE))
+        reader = EventsReader(stored.path(EVENTS))
         history, span = _fed(reader, stop)
     except ResultsError as error:
         return Course(problem=f"no graphs: {error}")
@@ -57,17 +57,11 @@ def _fed(reader: EventsReader, stop: Stop) -> tuple[History, tuple[float, float]
         if stop.is_set():
             break
         history.apply(event)
-        start, end = _stretched(event, start, end)
+        match event:
+            case ScenarioStarted(at=at):
+                start = start or at
+            case SampleRecorded(sample=sample):
+                start, end = start or sample.start, sample.end
+            case ScenarioEnded(result=result):
+                end = result.outcome.ended
     return history, None if start is None or end is None or end <= start else (start, end)
-
-
-def _stretched(event: Event, start: float | None, end: float | None) -> tuple[float | None, float | None]:
-    match event:
-        case ScenarioStarted(at=at):
-            return at if start is None else start, end
-        case SampleRecorded(sample=sample):
-            return sample.start if start is None else start, sample.end
-        case ScenarioEnded(result=result):
-            return start, result.outcome.ended
-        case _:
-            return start, end

@@ -20,6 +20,7 @@ from textual.widgets import Static
 from confman_tui.clients.node_names import short_names
 from confman_tui.results.account import Account
 from confman_tui.results.store import listing
+from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.results.tables.health_tables import members_table, seen_findings_table
@@ -30,7 +31,6 @@ from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card
 from confman_tui.tui.kept_runs.course import Course, course
-from confman_tui.tui.kept_runs.reading import OpenedRun
 from confman_tui.tui.node_names import display_names
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.rows import DRILL, Row

@@ -10,9 +10,9 @@ from pathlib import Path
 
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import RunComparison
-from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.latencies import Latencies
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.store.loader import OpenedRun as OpenedRun
+from confman_tui.results.store.loader import open_run
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_under_way
 from confman_tui.tui.kept_runs.listing import RunRow
 
@@ -25,18 +25,6 @@ class Listing:
     """Newest first; damaged ones last."""
     problems: tuple[str, ...] = ()
     """Problems that concern no single run, one sentence each."""
-
-
-@dataclass(frozen=True, slots=True)
-class OpenedRun:
-    """One run, as far as it can be read."""
-
-    stored: StoredRun
-    result: ScenarioResult | None = None
-    drill: DrillEnded | None = None
-    series: Series | None = None
-    problems: tuple[str, ...] = ()
-    """What could not be read, one sentence each."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,23 +58,12 @@ def listing(store: RunStore) -> Listing:
 
 def opened(stored: StoredRun) -> OpenedRun:
     """The figures of a run. Files that can't be read are listed as problems, and the rest is shown."""
-    result: ScenarioResult | None = None
-    drill: DrillEnded | None = None
-    series: Series | None = None
-    problems: list[str] = []
-    try:
-        result = stored.result()
-        # decoded here, which also caches it for the graph
-        if result and result.outcome.max_us and not Latencies.read(result.outcome.histogram, "bar").slots:
-            problems += ["the histogram of its latencies is damaged, and left out"] * bool(result.outcome.histogram)
-    except ResultsError as error:
-        problems.append(str(error))
-    try:
-        drill = stored.drill()
-        series = stored.series()
-    except ResultsError as error:
-        problems.append(str(error))
-    return OpenedRun(stored, result, drill, series, tuple(problems))
+    run = open_run(stored)
+    outcome = run.result.outcome if run.result else None
+    # decoded here, which also caches it for the graph
+    if outcome and outcome.max_us and outcome.histogram and not Latencies.read(outcome.histogram, "bar").slots:
+        run.problems += ("the histogram of its latencies is damaged, and left out",)
+    return run
 
 
 def compared(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:

@@ -11,18 +11,19 @@ from hypothesis import strategies as st
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState
 from confman_tui.load.run_model import Cause
+from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.track import Track
 from confman_tui.session import events
 from confman_tui.tui.history.acks import AckStore
 from confman_tui.tui.history.history import History
-from confman_tui.tui.history.samples import CAUSES, SampleStore, SecondsBucket, merge_buckets
+from confman_tui.tui.history.samples import SampleStore, merge_buckets
 from tests.support import screen_story
 from tests.support.chart_history import NODES, SAMPLE, T0, Feed, view
 
 buckets = st.builds(
     lambda ok, failed, latency, scenario: (ok, failed, latency, scenario),
     st.integers(0, 9_000),
-    st.tuples(*[st.integers(0, 50)] * len(CAUSES)),
+    st.dictionaries(st.sampled_from(Cause), st.integers(1, 50)),
     st.one_of(st.none(), st.integers(1, 60_000_000)),
     st.sampled_from(["write-10u", "read-10u"]),
 )
@@ -30,7 +31,7 @@ buckets = st.builds(
 
 def chain(parts):
     return [
-        SecondsBucket(T0 + i, T0 + i + 1, 1, ok, ok, failed, sum(failed), latency, latency, latency, latency, scenario)
+        SecondsBucket(T0 + i, T0 + i + 1, 1, ok, ok, failed, sum(failed.values()), *[latency] * 4, scenario)
         for i, (ok, failed, latency, scenario) in enumerate(parts)
     ]
 
@@ -46,10 +47,10 @@ def test_merging_keeps_sums_and_peaks(parts, seconds):
     assert len(merged) <= len(one_by_one)
     assert sum(bucket.ok for bucket in merged) == sum(bucket.ok for bucket in one_by_one)
     assert sum(bucket.seconds for bucket in merged) == len(one_by_one)
-    for index in range(len(CAUSES)):
-        assert sum(b.failed[index] for b in merged) == sum(b.failed[index] for b in one_by_one)
+    for cause in Cause:
+        assert sum(b.failed.get(cause, 0) for b in merged) == sum(b.failed.get(cause, 0) for b in one_by_one)
     assert max(b.ok_max for b in merged) == max(b.ok for b in one_by_one)
-    assert max(b.failed_max for b in merged) == max(sum(b.failed) for b in one_by_one)
+    assert max(b.failed_max for b in merged) == max(b.failures for b in one_by_one)
     assert peak(merged) == peak(one_by_one)
     assert all(bucket.end - bucket.start <= seconds for bucket in merged)
     assert {bucket.scenario for bucket in merged} == {bucket.scenario for bucket in one_by_one}

@@ -1,0 +1,86 @@
+"""The requests of one or more seconds, as the dashboard's graphs and the reports draw them."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from typing import Self
+
+from confman_tui.load.run_model import Cause, SecondSample
+
+LONG_S = 1.5
+"""A sample that lasted at least this long comes from a load that stalled, and covers the seconds it missed."""
+
+
+@dataclass(frozen=True, slots=True)
+class SecondsBucket:
+    """The requests of one or more samples of one scenario. Times are seconds since the epoch."""
+
+    start: float
+    end: float
+    seconds: float
+    """Over how many seconds its requests are spread."""
+    ok: int
+    """Sum over its seconds."""
+    ok_max: int
+    """Of its best second."""
+    failed: Mapping[Cause, int]
+    """Sums of the causes that occurred."""
+    failed_max: int
+    """All causes together, of its worst second."""
+    p50_us: int | None
+    """The highest of its seconds, as are the other percentiles; None when no request succeeded."""
+    p95_us: int | None
+    p99_us: int | None
+    max_us: int | None
+    scenario: str = ""
+    stood_still: bool = False
+    """Whether it covers a stall of the load: when exactly its requests ended within `seconds` is not known."""
+
+    @property
+    def ok_rate(self) -> float:
+        """Successful requests per second, on average."""
+        return self.ok / self.seconds
+
+    @property
+    def failures(self) -> int:
+        return sum(self.failed.values())
+
+    def worst_failures(self) -> dict[Cause, float]:
+        """The failures of its worst second, shared among the causes as those of all its seconds are."""
+        share = self.failed_max / max(self.failures, 1) or 1 / self.seconds
+        return {cause: count * share for cause, count in self.failed.items()}
+
+    @staticmethod
+    def of(sample: SecondSample, scenario: str) -> SecondsBucket:
+        """One sample as a bucket. It counts as one second unless the load stalled."""
+        lasted = sample.end - sample.start
+        seconds = lasted if lasted >= LONG_S else 1.0
+        failed = {cause: count for cause, count in sample.failed.items() if count}
+        counts = sample.ok, round(sample.ok / seconds), failed, round(sample.failures / seconds)
+        latencies = sample.p50_us, sample.p95_us, sample.p99_us, sample.max_us
+        return SecondsBucket(sample.start, sample.end, seconds, *counts, *latencies, scenario, lasted >= LONG_S)
+
+    def merged(self, later: Self) -> Self:
+        """This bucket and a later one of the same scenario as one."""
+        return replace(
+            self,
+            end=later.end,
+            seconds=self.seconds + later.seconds,
+            ok=self.ok + later.ok,
+            ok_max=max(self.ok_max, later.ok_max),
+            failed=Counter(self.failed) + Counter(later.failed) if later.failed else self.failed,
+            failed_max=max(self.failed_max, later.failed_max),
+            p50_us=_greater(self.p50_us, later.p50_us),
+            p95_us=_greater(self.p95_us, later.p95_us),
+            p99_us=_greater(self.p99_us, later.p99_us),
+            max_us=_greater(self.max_us, later.max_us),
+            stood_still=False,
+        )
+
+
+def _greater(one: int | None, other: int | None) -> int | None:
+    if one is None:
+        return other
+    return one if other is None else max(one, other)

@@ -1,0 +1,71 @@
+"""Loads a saved run for the TUI, reports and `runs show`. A file that can't be read only costs its own part."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import TypeVar, get_args
+
+from confman_tui.results.account import Account
+from confman_tui.results.cluster_events import ClusterEvent
+from confman_tui.results.files.event_lines import EventLines, LineDecoder
+from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.files.timeline_rows import Timeline, read_timeline
+from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.store.run_folder import EVENTS
+from confman_tui.results.store.run_store import StoredRun
+
+_T = TypeVar("_T")
+
+
+@dataclass(slots=True)
+class OpenedRun:
+    """A saved run with its results, as far as they can be read. The large files are read on demand."""
+
+    stored: StoredRun
+    result: ScenarioResult | None = None
+    drill: DrillEnded | None = None
+    series: Series | None = None
+    problems: tuple[str, ...] = ()
+    """What could not be read so far, one sentence each."""
+
+    def read(self, part: Callable[[], _T], default: _T) -> _T:
+        """Return what ``part`` reads; if that fails, add the error to `problems` and return ``default``."""
+        try:
+            return part()
+        except ResultsError as error:
+            self.problems += (str(error),)
+            return default
+
+    def timeline(self) -> Timeline:
+        """Read the run's seconds; empty if it has no such file (in a series, each step has its own)."""
+        path, outcome = self.stored.path_or_none("timeline.csv"), self.result.outcome if self.result else None
+        end = outcome.ended if outcome else None
+        timeline = self.read(lambda: read_timeline(path, end), Timeline()) if path else Timeline()
+        rows = [row for row in timeline.rows if not row.warmup]
+        requests = sum(row.ok + row.failures for row in rows)
+        # Fewer rows than seconds prove nothing alone: one row covers a stall.
+        if outcome and requests < outcome.requests and len(rows) + timeline.skipped < outcome.ended - outcome.started:
+            shown = f"the graphs show {requests:,} of {outcome.requests:,} requests"
+            self.problems += (f"The timeline file is incomplete: {shown}, and the rest is missing.",)
+        return timeline
+
+    def account(self) -> Account:
+        """Read what happened to the cluster from the recorded events; empty if they can't be read."""
+        return self.read(self._read_events, Account())
+
+    def _read_events(self) -> Account:
+        account, lines = Account(), EventLines(self.stored.path(EVENTS), LineDecoder(get_args(ClusterEvent)))
+        for _, event in lines:
+            account.take(event)
+        if self.stored.manifest.complete and (lines.truncated or lines.damaged or lines.cut):
+            self.problems += (f"{lines.path.name} is truncated or damaged: faults and elections may be missing.",)
+        return account
+
+
+def open_run(stored: StoredRun) -> OpenedRun:
+    """Read the result, drill and series of a saved run."""
+    run = OpenedRun(stored)
+    run.result, run.drill = run.read(stored.result, None), run.read(stored.drill, None)
+    run.series = run.read(stored.series, None)
+    return run
