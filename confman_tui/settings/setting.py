@@ -25,7 +25,7 @@ SUBCOMMANDS = {
     WORKER: "generate load for a benchmark on another machine",
     RUNS: "list, show, label or remove saved runs",
     COMPARE: "compare saved runs, or the runs of two labels",
-    REPORT: "write an HTML, Markdown or JUnit report of saved runs",
+    REPORT: "write an HTML, Markdown or JUnit report of saved runs or two labels",
     REPLAY: "replay a saved run in the TUI",
     EXPORT: "export a run's terminal recording or operation history",
     CHECK: "check a saved run again, or a history file for linearizability",
@@ -34,7 +34,7 @@ SUBCOMMANDS = {
 WORDS = {
     RUNS: "[list | show ID | label ID TEXT | rm ID… | prune --keep N]",
     COMPARE: "A B | A..B",
-    REPORT: "ID…",
+    REPORT: "ID… | A..B",
     REPLAY: "ID",
     EXPORT: "ID",
     CHECK: "ID | FILE",

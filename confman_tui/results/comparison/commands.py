@@ -19,8 +19,8 @@ from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import COMPARE, PROGRAM
 
-_BETWEEN = ".."
-_USAGE = f"{PROGRAM} {COMPARE} takes two runs, or two labels, as A B or A{_BETWEEN}B"
+BETWEEN = ".."
+_USAGE = f"{PROGRAM} {COMPARE} takes two runs, or two labels, as A B or A{BETWEEN}B"
 
 _Key = tuple[str, str, int | None, int]
 """Runs with the same key are compared: kind, scenario, payload, and number of the step."""
@@ -34,7 +34,7 @@ def run_compare(settings: Settings) -> tuple[str, int]:
         ResultsError: a file is damaged.
     """
     store = RunStore(settings.output_dir)
-    old, new = _sides(store, settings.words)
+    old, new = sides_of(store, settings.words)
     if settings.json and settings.markdown:
         raise UsageError("--json and --markdown are mutually exclusive")
     comparisons, problems = compare_all(store, old, new, anyway=settings.anyway)
@@ -138,15 +138,16 @@ def _expanded(families: Families, run: Manifest) -> Iterator[Manifest]:
         yield from families.together(step)
 
 
-def _sides(store: RunStore, words: Sequence[str]) -> tuple[tuple[StoredRun, ...], tuple[StoredRun, ...]]:
+def sides_of(store: RunStore, words: Sequence[str]) -> tuple[tuple[StoredRun, ...], tuple[StoredRun, ...]]:
+    """Return the old and the new runs that ``A B`` or ``A..B`` names; raises UsageError."""
     if len(words) == 2:
         return _runs_of(store, words[0]), _runs_of(store, words[1])
-    if len(words) != 1 or _BETWEEN not in words[0]:
+    if len(words) != 1 or BETWEEN not in words[0]:
         raise UsageError(_USAGE)
     # a label may itself contain two dots: use the first split for which both sides exist
     word, problems = words[0], []
     for at in range(len(word) - 1):
-        if word[at : at + 2] == _BETWEEN:
+        if word[at : at + 2] == BETWEEN:
             try:
                 return _runs_of(store, word[:at], label_first=True), _runs_of(store, word[at + 2 :], label_first=True)
             except UsageError as error:

@@ -128,6 +128,16 @@ def remarks(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
     return notes
 
 
+def differing(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[tuple[Role, str, str, str]]:
+    """Return (role, name, old value, new value) of every property that differs, the experiment first."""
+    return [
+        (role, name, _listed(_values(describe, old)) or "unknown", _listed(_values(describe, new)) or "unknown")
+        for role in (Role.CLUSTER, Role.BUILD, Role.LOAD, Role.MINOR)
+        for name, describe in _PROPERTIES[role].items()
+        if len(_values(describe, (*old, *new))) > 1
+    ]
+
+
 def same_settings(old: Manifest, new: Manifest) -> bool:
     """Return whether only the build and the number of keys differ, so that a change needs no explanation."""
     sides = [old], [new]
@@ -166,7 +176,7 @@ def _memory(runs: Sequence[Manifest]) -> float | None:
 
 
 def _length(runs: Sequence[Manifest]) -> float | None:
-    return _mean([run.duration_s for run in runs if not run.objective])
+    return _mean([run.duration_s for run in runs if not run.objective and run.kind != "drill"])
 
 
 def _mean(values: Sequence[float | None]) -> float | None:

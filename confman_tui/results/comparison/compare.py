@@ -25,6 +25,7 @@ from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.results.statistics.joint_test import can_differ
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import StoredRun
+from confman_tui.results.verdict import State, label_of
 
 
 @dataclass(slots=True)
@@ -35,6 +36,7 @@ class _Pooled:
     samples: list[Sample] = field(default_factory=list)
     faults: set[str] = field(default_factory=set)
     """The kinds of faults that caused the elections; empty string: no fault caused by this program."""
+    histograms: list[str] = field(default_factory=list)
     lost: int = 0
     """Number of acknowledged writes that were lost or diverged."""
     notes: list[str] = field(default_factory=list)
@@ -75,7 +77,15 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
     if any(one.verdict is Verdict.TOO_FEW for one in compared):
         notes.append(_too_few(old_side, new_side))
     changed = tuple(one for one in experiment(before.manifests, after.manifests) if one not in reasons)
-    return RunComparison(name, old_side, new_side, compared, tuple(reasons), tuple(dict.fromkeys(notes)), changed)
+    failures = (*_failures("old", old), *_failures("new", new))
+    remarked = tuple(dict.fromkeys(notes))
+    return RunComparison(name, old_side, new_side, compared, tuple(reasons), remarked, changed, failures)
+
+
+def _failures(side: str, runs: Sequence[StoredRun]) -> list[str]:
+    failed = [run.manifest.figures.verdict for run in runs if run.manifest.figures.state == State.FAILED]
+    why = one_line(", ".join(dict.fromkeys(map(label_of, failed))), 200)
+    return [f"{len(failed)} of {len(runs)} {side} runs failed: {why}"] if failed else []
 
 
 def _check(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
@@ -128,6 +138,7 @@ def _add_scenario(pooled: _Pooled, run: StoredRun) -> None:
     samples = (run_sample(result),) if run.manifest.group else repetition_samples(result)
     pooled.manifests.append(run.manifest)
     pooled.samples += samples
+    pooled.histograms.append(result.outcome.histogram)
     pooled.faults |= {str(one.fault.kind) if one.fault else "" for one in result.elections if not one.stalled}
     pooled.notes += _weak_points(run.id, result)
     if result.verification is not None:
@@ -182,6 +193,8 @@ def _side(pooled: _Pooled) -> Side:
         started=pooled.manifests[0].started,
         entries_before=sum(entries) / len(entries) if entries else None,
         counted="round" if _is_drill(pooled) else "run",
+        manifests=tuple(pooled.manifests),
+        histograms=tuple(pooled.histograms),
     )
 
 

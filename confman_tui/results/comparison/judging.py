@@ -92,14 +92,23 @@ def _compared(
     return _with_verdict(compared, shift)
 
 
+def _including_zero(compared: MetricComparison) -> MetricComparison:
+    """Extend the interval to 0. It ignores the other metrics and the least change that counts, so it can exclude 0
+    where the verdict shows no difference; a wider interval still covers the true change."""
+    low, high = compared.shift_low, compared.shift_high
+    if low is None or high is None:
+        return compared
+    return replace(compared, shift_low=min(low, 0.0), shift_high=max(high, 0.0))
+
+
 def _with_verdict(compared: MetricComparison, shift: Shift | None) -> MetricComparison:
     together, change = compared.p_together, compared.change
     if shift is None or shift.p is None or together is None:
-        return compared
+        return _including_zero(compared)
     # a change from zero can't be given as a share, so any change counts
     matters = change is None or abs(change) >= compared.metric.least
     matters &= max(compared.old or 0.0, compared.new or 0.0) >= compared.metric.floor
     if not (shift.is_certain and together <= ERROR_RATE and matters):
-        return replace(compared, verdict=Verdict.NO_DIFFERENCE)
+        return replace(_including_zero(compared), verdict=Verdict.NO_DIFFERENCE)
     better = (shift.size > 0) == compared.metric.more_is_better
     return replace(compared, verdict=Verdict.BETTER if better else Verdict.WORSE)

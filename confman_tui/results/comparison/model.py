@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from confman_tui.core.errors import UsageError
+from confman_tui.results.store.manifest import Manifest
 
 
 class Verdict(StrEnum):
@@ -80,7 +81,7 @@ class MetricComparison:
     shift_low: float | None
     shift_high: float | None
     """The interval of at least 95 % around it, for this metric by itself; None where there are too few values for
-    one."""
+    one. It excludes 0 only if the verdict is better or worse."""
     p: float | None
     """The probability of such a change by chance, for this metric alone; None with too few values."""
     p_together: float | None
@@ -127,6 +128,9 @@ class Side:
     """Entries that the cluster held before a run, the mean; None where that is not known."""
     counted: str = "run"
     """What each sample is: ``run``, or ``round`` of a drill."""
+    manifests: tuple[Manifest, ...] = ()
+    histograms: tuple[str, ...] = ()
+    """The encoded latency histograms of its scenario runs."""
 
     @property
     def title(self) -> str:
@@ -155,6 +159,8 @@ class RunComparison:
     """Further remarks, one sentence each."""
     experiment: tuple[str, ...] = ()
     """What differs in the cluster under test, such as ``fsync: off against on``."""
+    failures: tuple[str, ...] = ()
+    """A sentence for each side with failed runs, which no gain in speed makes up for."""
 
     def of(self, verdict: Verdict) -> tuple[MetricComparison, ...]:
         """The metrics with this verdict."""

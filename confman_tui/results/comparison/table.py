@@ -47,7 +47,7 @@ def opening(comparison: RunComparison) -> list[str]:
     unlike = [f"{NOT_COMPARABLE}: {'; '.join(comparison.not_comparable)}"] * bool(comparison.not_comparable)
     changed = [f"what differed: {'; '.join(comparison.experiment)}"] * bool(comparison.experiment)
     sides = side_words("old", comparison.old), side_words("new", comparison.new)
-    return [summary(comparison), *sides, *changed, *unlike]
+    return [summary(comparison), *sides, *changed, *unlike, *comparison.failures]
 
 
 def comparison_table(comparison: RunComparison) -> Table:

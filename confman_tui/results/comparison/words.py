@@ -11,12 +11,13 @@ from confman_tui.results.formatting import milliseconds, one_line, sensible
 UNIT_WORDS = {Unit.PER_SECOND: "req/s", Unit.MICROSECONDS: "ms", Unit.SECONDS: "s", Unit.SHARE: "%"}
 """The units in which figures are shown."""
 _LEADING = ("throughput", "p50", "p99", "write downtime", "client stall")
-"""The metrics whose changes are said where there is no verdict."""
+"""The metrics that a summary names first, and alone where there is no verdict."""
 ABOUT = (
     "throughput: difference of means, with Welch's interval; other metrics: Hodges-Lehmann shift of medians, with the "
-    "Mann-Whitney interval; each run is one sample",
+    "Mann-Whitney interval; each run or drill round is one sample",
     "better, worse: significant at 5 %, corrected for the number of metrics, and a change of at least 5 % (tail "
-    "latency, elections), 1 % (throughput, median) or 0.1 % of the requests (failures)",
+    "latency, elections), 1 % (throughput, median) or 0.1 % of the requests (failures); otherwise the interval is "
+    "extended to 0",
 )
 """The meaning of columns and verdicts."""
 
@@ -55,7 +56,7 @@ def _signed(share: float) -> str:
     value = share * 100
     digits = 0 if abs(value) >= 1000 else 1 if abs(value) >= 0.95 or value == 0 else 2
     text = f"{value:+,.{digits}f}"
-    return "0.0" if float(text.replace(",", "")) == 0 else text
+    return text if value else "0.0"
 
 
 def summary(comparison: RunComparison) -> str:
@@ -66,7 +67,7 @@ def summary(comparison: RunComparison) -> str:
         return f"{comparison.name}: {changes}; too few runs to tell"
     parts = []
     for verdict in (Verdict.WORSE, Verdict.BETTER):
-        if found := comparison.of(verdict):
+        if found := sorted(comparison.of(verdict), key=lambda one: one.metric.words not in _LEADING):
             parts.append(f"{verdict}: {', '.join(f'{one.metric.words} {change_words(one)}' for one in found)}")
     for verdict in (Verdict.NO_DIFFERENCE, Verdict.TOO_FEW):
         if count := len(comparison.of(verdict)):

@@ -4,19 +4,23 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Sequence
 from io import TextIOWrapper
 from pathlib import Path
 
 from confman_tui.core.errors import EXIT_OK, UsageError
+from confman_tui.results.comparison.commands import BETWEEN, compare_all, sides_of
 from confman_tui.results.reports.writing import (
     HTML,
+    JUNIT,
     MARKDOWN,
     STEP_SUMMARY,
     append_summary,
+    comparison_page,
     report_text,
     save,
 )
-from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.results.store.run_store import RunStore
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import PROGRAM, REPORT
 
@@ -33,17 +37,21 @@ def run_report(settings: Settings) -> tuple[str, int]:
         ResultsError: the report can't be written.
     """
     if not settings.words:
-        raise UsageError(f"{PROGRAM} {REPORT} takes the ID of each run to include, or `latest`")
+        raise UsageError(f"{PROGRAM} {REPORT} takes the ID of each run to include, `latest`, or two labels as A..B")
     if len(settings.words) > _MOST_RUNS:
         raise UsageError(f"{PROGRAM} {REPORT} takes at most {_MOST_RUNS} runs, not {len(settings.words)}")
     store = RunStore(settings.output_dir)
-    found: dict[str, StoredRun] = {}
-    for word in settings.words:
-        run = store.find(word)
-        found[run.id] = run
-    runs = tuple(found.values())
     format = settings.format or HTML
-    text = report_text(store, runs, format)
+    if _names_two_sides(settings.words):
+        old, new = sides_of(store, settings.words)
+        runs = (*old, *new)
+        if format == JUNIT:
+            raise UsageError(f"a comparison is written as {HTML} or {MARKDOWN}; for CI, use `compare --fail-on worse`")
+        comparisons, problems = compare_all(store, old, new, anyway=settings.anyway)
+        text = comparison_page(comparisons, [*problems, *map(str, store.problems)], format)
+    else:
+        runs = tuple({run.id: run for run in map(store.find, settings.words)}.values())
+        text = report_text(store, runs, format, anyway=settings.anyway)
     said = [text.rstrip("\n")]
     if settings.output != STDOUT and (settings.output is not None or format == HTML):
         said = [f"report: {save(text, store, runs, format, settings.output)}"]
@@ -52,3 +60,8 @@ def run_report(settings: Settings) -> tuple[str, int]:
     if format == MARKDOWN and append_summary(text, os.environ) and settings.output is not None:
         said.append(f"report: appended to {STEP_SUMMARY}")
     return "\n".join(said), EXIT_OK
+
+
+def _names_two_sides(words: Sequence[str]) -> bool:
+    """Return whether the words are ``A..B``, as opposed to a path such as ``../run``."""
+    return len(words) == 1 and BETWEEN in words[0] and not os.path.isdir(words[0])  # noqa: PTH112 (Path raises for a long name)

@@ -21,20 +21,19 @@ from markupsafe import Markup
 from confman_tui import __version__
 from confman_tui.load.run_model import CAUSE_WORDS
 from confman_tui.results.formatting import clock_time, short_node
+from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph
 from confman_tui.results.graphs.of_series import series_graphs
 from confman_tui.results.latencies import Latencies
+from confman_tui.results.reports.comparison import ComparisonReport
 from confman_tui.results.reports.drawing import LEFT, WIDTH, Picture, picture
 from confman_tui.results.reports.evidence_picture import evidence_picture
 from confman_tui.results.reports.model import RunReport
 from confman_tui.results.reports.story import Story
 from confman_tui.results.reports.time_pictures import over_time, waterfall
 from confman_tui.results.tables.findings import findings_table
-from confman_tui.results.tables.model import Table
 
 _FOLDER = "page"
-_COLOURS = 4
-"""Number of runs with different colours when several are drawn in one picture."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,15 +54,7 @@ class Page:
     width: int = WIDTH
 
 
-@dataclass(frozen=True, slots=True)
-class Compared:
-    """The comparison of several runs."""
-
-    tables: tuple[Table, ...]
-    pictures: tuple[Picture, ...]
-
-
-def html(reports: Sequence[RunReport], compared: Sequence[Table] = ()) -> str:
+def html(reports: Sequence[RunReport], compared: ComparisonReport | None = None) -> str:
     """Render the page.
 
     Args:
@@ -72,7 +63,7 @@ def html(reports: Sequence[RunReport], compared: Sequence[Table] = ()) -> str:
     """
     pages = [_page(report, f"run-{number}") for number, report in enumerate(reports, 1)]
     style, script = _file("report.css"), _file("report.js")
-    names = " and ".join(dict.fromkeys(report.name for report in reports))
+    names = " and ".join(dict.fromkeys(report.name for report in reports)) or (compared and compared.title)
     page = _environment().get_template("report.html.j2")
     text = page.render(
         title=f"confman-tui report: {names}",
@@ -81,7 +72,8 @@ def html(reports: Sequence[RunReport], compared: Sequence[Table] = ()) -> str:
         script=Markup(script),
         pages=pages,
         findings_table=findings_table,
-        comparison=_compared(reports, compared) if len(reports) > 1 else None,
+        comparison=compared,
+        pictures_of=lambda one: [picture(graph, 230 if graph.y.log else 130) for graph in comparison_graphs(one)],
         version=__version__,
         made=clock_time(time.time(), "%Y-%m-%d %H:%M"),
     )
@@ -148,21 +140,6 @@ def _latencies(report: RunReport) -> list[Latencies]:
     if outcome.uncorrected is not None:
         found.append(Latencies.read(outcome.uncorrected.histogram, "uncorrected", "uncorrected"))
     return found
-
-
-def _compared(reports: Sequence[RunReport], tables: Sequence[Table]) -> Compared:
-    """The runs' percentiles and histograms in common pictures, below the tables of the comparison."""
-    labels = [report.label for report in reports]
-    runs = [
-        Latencies.read(
-            report.result.outcome.histogram,
-            f"run-{index}",
-            report.label if report.label and labels.count(report.label) == 1 else report.id,
-        )
-        for index, report in enumerate(reports[:_COLOURS])
-        if report.result is not None
-    ]
-    return Compared(tuple(tables), _of_latencies(runs) if len(runs) > 1 else ())
 
 
 def _json(value: Any) -> Markup:

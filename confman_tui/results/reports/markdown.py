@@ -6,11 +6,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui import __version__
+from confman_tui.results.reports.comparison import ComparisonReport
 from confman_tui.results.reports.model import RunReport
 from confman_tui.results.tables.evidence import evidence_table
 from confman_tui.results.tables.findings import findings_table
 from confman_tui.results.tables.markdown import as_markdown, escaped
-from confman_tui.results.tables.model import Table, Tone
+from confman_tui.results.tables.model import Tone
 
 MOST_BYTES = 64 * 1024 - 512
 """Most bytes of a report in UTF-8."""
@@ -19,7 +20,7 @@ _ROWS = (60, 20, 8, 3)
 _GLYPHS: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "plain": ""}
 
 
-def markdown(reports: Sequence[RunReport], compared: Sequence[Table] = ()) -> str:
+def markdown(reports: Sequence[RunReport], compared: ComparisonReport | None = None) -> str:
     """Render the report within `MOST_BYTES`; long tables are cut after their first rows.
 
     Args:
@@ -28,7 +29,7 @@ def markdown(reports: Sequence[RunReport], compared: Sequence[Table] = ()) -> st
     """
     text = ""
     for rows in _ROWS:
-        parts = [as_markdown(table.first(rows)) for table in compared]
+        parts = [_comparison(compared, rows)] if compared else []
         parts += [_run(report, rows) for report in reports]
         parts.append(f"<sub>confman-tui {escaped(__version__)}</sub>")
         text = "\n\n".join(part for part in parts if part) + "\n"
@@ -36,6 +37,13 @@ def markdown(reports: Sequence[RunReport], compared: Sequence[Table] = ()) -> st
             return text
     cut = text.encode()[:MOST_BYTES].decode(errors="ignore").rpartition("\n")[0]
     return f"{cut}\n\nThe rest does not fit: `--format html` has it.\n"
+
+
+def _comparison(report: ComparisonReport, rows: int) -> str:
+    blocks = [f"## {escaped(report.title)}", f"**{_GLYPHS[report.tone]}{report.verdict}**"]
+    blocks += [*map(escaped, report.summaries), *(f"> ⚠️ {escaped(text)}" for text in report.warnings[:rows])]
+    tables = [*(table for differed, metrics, _ in report.parts for table in (differed, metrics)), report.runs]
+    return "\n\n".join([*blocks, *(as_markdown(table.first(rows)) for table in tables if table)])
 
 
 def _run(report: RunReport, rows: int) -> str:

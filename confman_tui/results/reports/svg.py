@@ -13,9 +13,11 @@ QUIET = "#7f8a9938"
 """Of grids and grounds, on any background."""
 RED, GREY = "#d2463c", "#7b8694"
 _ROLES = {
-    "#2b7fc3": "writes ok all",
+    "#2b7fc3": "writes ok all after",
     "#12917a": "reads p95",
-    "#c07516": "asked uncorrected knee election",
+    "#c07516": "uncorrected knee election",
+    "#6a7380": "asked",
+    "#8d97a5": "before",
     "#3d8fd6": "p50",
     "#c2571a": "p99",
     "#8f5cc4": "p99.9",

@@ -8,14 +8,15 @@ from pathlib import Path
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.commands import compare_all
-from confman_tui.results.comparison.table import comparison_tables
+from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.results.formatting import one_line
 from confman_tui.results.reports.building import report_of
+from confman_tui.results.reports.comparison import ComparisonReport, comparison_report
+from confman_tui.results.reports.model import RunReport
 from confman_tui.results.reports.sources import data_of
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import RunStore, StoredRun
-from confman_tui.results.tables.model import Table
 
 HTML, MARKDOWN, JUNIT = "html", "markdown", "junit"
 FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
@@ -24,8 +25,8 @@ STEP_SUMMARY = "GITHUB_STEP_SUMMARY"
 """The environment variable with the path of GitHub's job summary."""
 
 
-def report_text(store: RunStore, runs: Sequence[StoredRun], format: str) -> str:
-    """A report on these runs; if there are several, with comparisons with the first one.
+def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
+    """A report on these runs; if there are several, their comparison comes first.
 
     Raises:
         ResultsError: data for the comparison can't be read. Unreadable parts of the runs themselves are left out.
@@ -37,29 +38,41 @@ def report_text(store: RunStore, runs: Sequence[StoredRun], format: str) -> str:
         from confman_tui.results.reports.junit import junit
 
         return junit(data)
-    reports = [report_of(one) for one in data]
-    tables = comparison_of(store, runs)
+    return _rendered([report_of(one) for one in data], comparison_of(store, runs, anyway=anyway), format)
+
+
+def comparison_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = (), format: str = HTML) -> str:
+    """Return a report of the comparisons alone, as HTML or Markdown."""
+    return _rendered([], comparison_report(comparisons, problems), format)
+
+
+def _rendered(reports: Sequence[RunReport], compared: ComparisonReport | None, format: str) -> str:
     if format == MARKDOWN:
         from confman_tui.results.reports.markdown import markdown
 
-        return markdown(reports, tables)
+        return markdown(reports, compared)
     from confman_tui.results.reports.html import html
 
-    return html(reports, tables)
+    return html(reports, compared)
 
 
-def comparison_of(store: RunStore, runs: Sequence[StoredRun]) -> list[Table]:
-    """Compare the first run with each of the others, including their repeats; or say why they are not comparable."""
-    tables: list[Table] = []
-    for other in runs[1:]:
+def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = False) -> ComparisonReport | None:
+    """Compare the first run with each of the others. Runs with the same label (if labels differ) or from the same
+    ``--repeat`` are one side. None if there is only one side."""
+    by_label = len({run.manifest.label for run in runs}) > 1
+    sides: dict[str, list[StoredRun]] = {}
+    for run in runs:
+        sides.setdefault(run.manifest.label * by_label or run.manifest.group or run.id, []).append(run)
+    (name, first), *others = sides.items()
+    comparisons, problems = [], []
+    for other_name, other in others:
         try:
-            comparisons, problems = compare_all(store, [runs[0]], [other])
+            compared, left_out = compare_all(store, first, other, anyway=anyway)
         except UsageError as error:
-            title = f"{runs[0].id} and {other.id} are not compared"
-            tables.append(Table(title, (), (), (one_line(str(error), 600),)))
-            continue
-        tables += comparison_tables(comparisons, problems)
-    return tables
+            compared, left_out = [], [f"{name} and {other_name} are not compared: {error}"]
+        comparisons += compared
+        problems += left_out
+    return comparison_report(comparisons, problems) if others else None
 
 
 def write_report(store: RunStore, runs: Sequence[StoredRun], format: str, path: Path | None = None) -> Path:

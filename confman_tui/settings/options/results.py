@@ -86,8 +86,8 @@ class ResultOptions:
     )
     anyway: bool = _option(
         "--anyway",
-        frozenset({COMPARE}),
-        "compare runs even if their conditions differ (other machine, users, payload …), and list the differences",
+        frozenset({COMPARE, REPORT}),
+        "compare runs even if the load or the measurement differs (machine, users …), and list the differences",
         flag_only=True,
     )
     fail_on: str | None = _option(

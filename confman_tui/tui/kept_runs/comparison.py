@@ -15,7 +15,7 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.elections import Election
 from confman_tui.results.comparison.model import Verdict
 from confman_tui.results.comparison.table import comparison_table, opening
-from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph
+from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.tui.charts.renderer_client import ChartRenderer
@@ -40,6 +40,7 @@ class ComparisonDialog(Sheet):
         super().__init__(renderer)
         self._runs = runs
         self._report = report
+        self._graphs = comparison_graphs(runs.comparison, 40)
 
     @property
     def reading_keys(self) -> str:
@@ -63,7 +64,7 @@ class ComparisonDialog(Sheet):
         tone: Tone = "bad" if compared.is_worse else "good" if compared.of(Verdict.BETTER) else "plain"
         head = said((verdict, tone), (old, "plain"), (new, "plain"), *((f"▲ {text}", "warn") for text in doubts))
         self.write("verdict", head, comparison_table(compared))
-        self.draw([percentile_graph(runs.latencies), histogram_graph(runs.latencies, 40)])
+        self.draw(self._graphs)
         sides = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}
         shown = [(f"{word}: {cause(*one)}", one[0]) for word, found in sides.items() for one in found[:MOST_BARS]]
         more = [f"{word}: {len(found) - MOST_BARS} more" for word, found in sides.items() if len(found) > MOST_BARS]

@@ -61,7 +61,7 @@ async def test_two_runs_side_by_side(sizes, tmp_path):
             for words in ("throughput", "p99 ms", "too few runs to tell", "old: kill :6100", "new: kill :6100"):
                 assert words in " ".join(text.split())
             if size[0] >= 120:
-                for words in ("latency by percentile", "latency histogram", "p99", "▄ new"):
+                for words in ("write downtime by run", "latency by percentile", "▄ new"):
                     assert words in board.text()
             box = screen.query_one(Box)
             await at_the_end(board, box)

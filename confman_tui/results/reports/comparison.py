@@ -1,0 +1,85 @@
+"""Builds the content of a comparison's report: the verdict, what differed, and each table with its graphs."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from confman_tui.results.comparison.comparability import Role, differing
+from confman_tui.results.comparison.model import RunComparison, Verdict
+from confman_tui.results.comparison.table import NOT_COMPARABLE, comparison_table
+from confman_tui.results.comparison.words import ABOUT, side_words, summary
+from confman_tui.results.formatting import one_line
+from confman_tui.results.headline import TONES
+from confman_tui.results.tables.model import NO_TABLE, Table, Tone
+from confman_tui.results.verdict import label_of
+
+_KINDS = {Role.CLUSTER: "cluster", Role.BUILD: "build", Role.LOAD: "load or measurement", Role.MINOR: "minor"}
+
+
+@dataclass(frozen=True, slots=True)
+class ComparisonReport:
+    """The content for HTML and Markdown, the most important part first."""
+
+    title: str
+    verdict: str
+    tone: Tone
+    summaries: tuple[str, ...]
+    """One sentence for each comparison."""
+    warnings: tuple[str, ...]
+    parts: tuple[tuple[Table, Table, RunComparison], ...]
+    """What differed (empty if it is the same as in the previous part), the metrics, and the data for graphs."""
+    runs: Table
+
+
+def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ComparisonReport:
+    """Build the report. ``problems``: what could not be compared, one sentence each."""
+    parts, shown = [], NO_TABLE
+    for one in comparisons:
+        differed = _what_differed(one)
+        notes = side_words("old", one.old), side_words("new", one.new), *one.notes
+        parts.append((NO_TABLE if differed == shown else differed, replace(comparison_table(one), notes=notes), one))
+        shown = differed
+    warnings = [f"{one.name}: {text}" for one in comparisons for text in one.failures]
+    warnings += [
+        f"{one.name}: {NOT_COMPARABLE}: {'; '.join(one.not_comparable)}" for one in comparisons if one.not_comparable
+    ]
+    verdict, tone = _verdict(comparisons)
+    titles = {f"{one.old.label} → {one.new.label}" if one.old.label and one.new.label else "" for one in comparisons}
+    return ComparisonReport(
+        title=one_line(titles.pop() if len(titles) == 1 else "", 200) or "Compared",
+        verdict=verdict,
+        tone="warn" if tone == "good" and (warnings or problems) else tone,
+        summaries=tuple(map(summary, comparisons)),
+        warnings=tuple(one_line(text, 600) for text in dict.fromkeys((*warnings, *problems))),
+        parts=tuple(parts),
+        runs=_runs(comparisons) if comparisons else NO_TABLE,
+    )
+
+
+def _verdict(comparisons: Sequence[RunComparison]) -> tuple[str, Tone]:
+    found = {metric.verdict for one in comparisons for metric in one.metrics}
+    if Verdict.WORSE in found:
+        return ("partly worse, partly better" if Verdict.BETTER in found else Verdict.WORSE), "bad"
+    if Verdict.BETTER in found:
+        return Verdict.BETTER, "good"
+    if Verdict.NO_DIFFERENCE in found and Verdict.TOO_FEW not in found:
+        return Verdict.NO_DIFFERENCE, "plain"
+    return (Verdict.TOO_FEW if found else "not compared"), "warn"
+
+
+def _what_differed(comparison: RunComparison) -> Table:
+    found = differing(comparison.old.manifests, comparison.new.manifests)
+    rows = [(name, old, new, _KINDS[role]) for role, name, old, new in found]
+    tones: list[Tone] = ["warn" if role is Role.LOAD else "plain" for role, *_ in found]
+    notes = [] if rows else ["Nothing that the runs record: settings, machine, known versions and commit are the same."]
+    return Table("What differed", ("", "old", "new", "kind") if rows else (), rows, notes, 4, tones)
+
+
+def _runs(comparisons: Sequence[RunComparison]) -> Table:
+    sides = [pair for one in comparisons for pair in (("old", one.old), ("new", one.new))]
+    runs = {run.id: (word, run.figures) for word, side in sides for run in side.manifests}
+    rows = [(id, word, label_of(one.state), ", ".join(map(label_of, one.reasons))) for id, (word, one) in runs.items()]
+    by_state = {state.value: tone for state, tone in TONES.items() if tone != "good"}
+    tones = [by_state.get(one.state, "plain") for _, one in runs.values()]
+    return Table("Runs", ("run", "side", "verdict", "why"), rows, ABOUT, 4, tones)
