@@ -19,6 +19,7 @@ import msgspec
 from confman_tui.core.child_process.inside import STDERR
 from confman_tui.core.child_process.pipes import incoming
 from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.core.secret_variables import SECRET_VARIABLES
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.local_process import hidden_secrets
 from confman_tui.settings.fault_kinds import FaultKind
@@ -26,8 +27,6 @@ from confman_tui.settings.fault_kinds import FaultKind
 MODULE = "confman_tui.faults.guard_process"
 ENDS_WITHIN_S = 30.0
 """More than the guard needs to end all commands and to undo all faults."""
-SECRETS = ("CONFMAN_BENCH_API_KEY", "CONFMAN_BENCH_PASSWORD")
-"""Environment variables with this program's secrets, which commands don't get."""
 
 
 class Begin(msgspec.Struct, frozen=True, tag=True):
@@ -122,7 +121,7 @@ class Guard:
             terminal = os.dup(STDERR)
             try:
                 self._process = process = start(MODULE, str(terminal), own_session=True, inherit=(terminal,))
-                process.send(Begin({key: text for key, text in _environment() if key not in SECRETS}))
+                process.send(Begin({key: text for key, text in _environment() if key not in SECRET_VARIABLES}))
             except OSError as error:
                 raise FaultRefusedError(f"nothing was done: the guard can't be started ({error.strerror})") from error
             finally:

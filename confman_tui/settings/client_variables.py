@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import settings_file, values
 from confman_tui.settings.origins import Origin, Rank
+from confman_tui.settings.values.typed import tidy
 from confman_tui.systems import SYSTEMS
 
 _SETTING_OF = {
@@ -32,7 +35,10 @@ _SETTING_OF = {
 }
 """By system and variable. Of two variables for one setting, the later one wins."""
 _UNSUPPORTED = {
-    "etcd": {"ETCDCTL_DISCOVERY_SRV": "list the endpoints in ETCDCTL_ENDPOINTS"},
+    "etcd": {
+        "ETCDCTL_DISCOVERY_SRV": "list the endpoints in ETCDCTL_ENDPOINTS",
+        "ETCDCTL_AUTH_JWT_TOKEN": "log in with ETCDCTL_USER and ETCDCTL_PASSWORD",
+    },
     "consul": {
         "CONSUL_CAPATH": "name one file in CONSUL_CACERT, or the folder in SSL_CERT_DIR",
         "CONSUL_HTTP_AUTH": "connect to the servers directly, with a token",
@@ -48,17 +54,18 @@ def variables_set(environ: Mapping[str, str]) -> list[str]:
     return [name for table in _SETTING_OF.values() for name in table if environ.get(name)]
 
 
-def read(environ: Mapping[str, str], system: str) -> dict[str, Origin]:
-    """The settings that the variables stand for, by name; always with ``system`` and ``nodes``.
+def read(environ: Mapping[str, str], system: str, flags: Mapping[str, Origin] | None = None) -> dict[str, Origin]:
+    """The settings that the variables stand for, by name, overridden by the flags; always with endpoints.
 
     Args:
         environ: an empty variable counts as not set.
         system: whose variables; ``auto``: of the only system that has any set.
+        flags: the variables' TLS switch also applies to endpoints among these, which get the same credentials.
 
     Raises:
         UsageError: none are set, those of both systems are, or one can't be used.
     """
-    system = _system(environ, system)
+    system, flags = _system(environ, system), flags or {}
     for name, instead in _UNSUPPORTED[system].items():
         if environ.get(name, "") not in ("", "default"):
             raise UsageError(f"--from-env: {name} is not supported; unset it and {instead}")
@@ -69,6 +76,8 @@ def read(environ: Mapping[str, str], system: str) -> dict[str, Origin]:
     }
     if system == "etcd":
         tls = not _switch(environ, "ETCDCTL_INSECURE_TRANSPORT", default=True)
+        if "insecure" in found:
+            found["insecure"] = (found["insecure"][0], str(_switch(environ, found["insecure"][0], default=False)))
         user, colon, password = environ.get("ETCDCTL_USER", "").partition(":")
         if colon:
             # Split even beside ETCDCTL_PASSWORD: the user's name is shown and saved.
@@ -79,11 +88,23 @@ def read(environ: Mapping[str, str], system: str) -> dict[str, Origin]:
             found["insecure"] = ("CONSUL_HTTP_SSL_VERIFY", "true")
         if path := environ.get("CONSUL_HTTP_TOKEN_FILE"):
             found["api-key"] = ("CONSUL_HTTP_TOKEN_FILE", _token(path))
-    # Certificates make etcdctl use TLS, as they do here; consul goes by its switch alone.
-    if tls or system == "consul":
-        where, nodes = found["nodes"]
-        found["nodes"] = (where, values.with_scheme(nodes, tls=tls))
-    return {setting: Origin(Rank.CHOSEN, where, text) for setting, (where, text) in found.items()}
+    if "host" in flags:
+        del found["nodes"]
+    origins = {setting: Origin(Rank.CHOSEN, where, text) for setting, (where, text) in found.items()} | dict(flags)
+    for name in origins.keys() & {"host", "nodes"}:
+        # Certificates make etcdctl use TLS, as they do here; consul goes by its switch alone.
+        if tls or (system == "consul" and name not in flags):
+            origins[name] = replace(origins[name], text=_with_scheme(origins[name].text or "", system, tls=tls))
+    return origins
+
+
+def _with_scheme(addresses: str, system: str, *, tls: bool) -> str:
+    """Complete addresses as the system's client does. Consul's takes a bare host, and keeps TLS despite http://."""
+    if system != "consul":
+        return values.with_scheme(addresses, tls=tls)
+    scheme = "https://" if tls else "http://"
+    bare = (re.sub("(?i)^http://", "", tidy(part)) for part in tidy(addresses).split(","))
+    return ",".join(part if "://" in part or not part else scheme + part for part in bare)
 
 
 def _system(environ: Mapping[str, str], named: str) -> str:
@@ -100,8 +121,9 @@ def _system(environ: Mapping[str, str], named: str) -> str:
 
 
 def _switch(environ: Mapping[str, str], name: str, *, default: bool) -> bool:
+    text = environ.get(name, "")
     try:
-        return values.boolean(environ[name]) if environ.get(name) else default
+        return values.boolean({"t": "true", "f": "false"}.get(text.lower(), text)) if text else default
     except ValueError as error:
         raise UsageError(f"{name}: {error}") from None
 

@@ -51,10 +51,7 @@ def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, pat
     if flags.get("from-env"):
         inherited = _general(in_file) | _general(variables)
         system = (inherited | typed).get("system")
-        chosen = client_variables.read(environ, (system.text or "").strip().lower() if system else "")
-        if "host" in typed:
-            del chosen["nodes"]
-        return inherited | chosen | typed
+        return inherited | client_variables.read(environ, (system.text or "").strip().lower() if system else "", typed)
     if (name := (in_file | variables | typed).get("context")) is None:
         return in_file | variables | typed
     context = _context(name, file, path)

@@ -74,6 +74,28 @@ def test_variables_of_consul(tmp_path):
     assert (got.nodes, got.api_key, got.insecure) == ("https://c.test:8501", "from-file", True)
 
 
+@pytest.mark.parametrize(
+    ("address", "ssl", "flags", "nodes"),
+    [
+        ("http://c.test:8500", "true", "", "https://c.test:8500"),
+        ("HTTP://c.test:8500", "t", "", "https://c.test:8500"),
+        ("https://c.test:8501", "F", "", "https://c.test:8501"),
+        ("c.test", "T", "", "https://c.test"),
+        ("c.test", "f", "", "http://c.test"),
+        ("c.test:8500", "1", "--nodes a.test:1,http://b.test:1", "https://a.test:1,https://b.test:1"),
+        ("c.test:8500", "", "--nodes a.test:1", "http://a.test:1"),
+    ],
+)
+def test_consuls_tls_switch_holds_for_every_address(address, ssl, flags, nodes):
+    assert settings(f"--from-env {flags}", CONSUL_HTTP_ADDR=address, CONSUL_HTTP_SSL=ssl).nodes == nodes
+
+
+def test_etcdctls_switches_take_single_letters_and_hold_for_flags():
+    got = settings("--from-env --host a.test:2379", ETCDCTL_INSECURE_TRANSPORT="f", ETCDCTL_USER="a:b")
+    assert (got.host, got.insecure) == ("https://a.test:2379", False)
+    assert settings("--from-env", ETCDCTL_INSECURE_SKIP_TLS_VERIFY="t").insecure
+
+
 def test_a_context_does_not_inherit_what_belongs_to_another_cluster(config):
     got = settings(f"--config {config} --context prod", CONFMAN_BENCH_NODES="other.test:1")
     assert (got.nodes, got.context, got.tier) == ("https://a.test:2379,https://b.test:2379", "prod", "large")
@@ -98,6 +120,7 @@ def test_a_default_context_gives_way_to_a_named_cluster(config):
         ("--from-env", {"ETCDCTL_USER": "a:b", "CONSUL_HTTP_TOKEN": "t"}, "add --system"),
         ("--from-env", {"CONSUL_HTTP_TOKEN_FILE": "missing"}, "CONSUL_HTTP_TOKEN_FILE: the file can't be read"),
         ("--from-env", {"CONSUL_HTTP_TOKEN": "t", "CONSUL_CAPATH": "x"}, "CONSUL_CAPATH is not supported"),
+        ("--from-env", {"ETCDCTL_USER": "a:b", "ETCDCTL_AUTH_JWT_TOKEN": "t"}, "AUTH_JWT_TOKEN is not supported"),
         ("--context prd", {}, "choose from prod, lab"),
         ("--context prod --demo", {}, "each choose a cluster"),
         ("--config missing.toml", {}, "--config: 'missing.toml' can't be read"),

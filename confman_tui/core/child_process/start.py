@@ -28,6 +28,7 @@ from typing import IO, cast
 import confman_tui
 from confman_tui.core.child_process import pipes
 from confman_tui.core.lacking import Lack
+from confman_tui.core.secret_variables import SECRET_VARIABLES
 
 LEFT_OUT = ("CONFMAN", "LOCUST_")
 """Prefixes of environment variables that children don't get: this program's, which include the API key, and Locust's,
@@ -129,9 +130,9 @@ def start(
 
 
 def environment() -> dict[str, str]:
-    """The environment of a child: this process's without `LEFT_OUT`, and with this copy of the package on its path even
-    if it is not installed."""
-    kept = {name: value for name, value in os.environ.items() if not name.startswith(LEFT_OUT)}
+    """The environment of a child: this process's without `LEFT_OUT` and credentials, and with this copy of the package
+    on its path even if it is not installed."""
+    kept = {name: os.environ[name] for name in os.environ.keys() - SECRET_VARIABLES if not name.startswith(LEFT_OUT)}
     root = Path(confman_tui.__file__).resolve().parent.parent
     # An installed package is found anyway, and its folder must not come before the standard library.
     if root.name not in ("site-packages", "dist-packages"):
