@@ -23,6 +23,12 @@ class Fault:
     """Seconds that messages are late (`FaultKind.SLOW`), or the share of them that is lost (`FaultKind.LOSE`)."""
     command: FaultCommand | None = field(default=None, compare=False)
     """None: this program did it itself, at once."""
+    peer: str = ""
+    """The other end of a partition, also on the `FaultKind.HEAL` that ends it."""
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        return (self.node, self.peer) if self.peer else (self.node,)
 
 
 @dataclass(frozen=True, slots=True)

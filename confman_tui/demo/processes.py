@@ -316,7 +316,7 @@ class Processes:
             except UsageError as error:
                 raise FaultRefusedError(str(error)) from None
 
-    def describe(self, node: str, kind: str = "") -> str:
+    def describe(self, node: str, kind: str = "", peer: str = "") -> str:
         """The target of a fault: process id and command line."""
         with self._lock:
             found = self._find(node)

@@ -51,7 +51,8 @@ def schedule_commands(
     actions: list[tuple[float, bool, FaultStep, FaultKind]] = []
     for at, step in enumerate(schedule):
         if step.kind is not None:
-            revived = [one.at_s for one in schedule[at:] if one.kind is None and one.target in (ALL, step.target)]
+            targets = (ALL, step.target, step.peer)
+            revived = [one.at_s for one in schedule[at:] if one.kind is None and one.target in targets]
             undone_s = min([inf if step.for_s is None else step.ends_s, *revived])
             actions += [
                 (step.at_s, True, step, step.kind),

@@ -36,6 +36,9 @@ class NodeControl(Protocol):
     def isolate(self, node: str) -> FaultCommand | None:
         """Cut its Raft links; its HTTP keeps working."""
 
+    def partition(self, node: str, peer: str) -> FaultCommand | None:
+        """Cut its Raft link with one other node, until it is healed."""
+
     def mute(self, node: str) -> FaultCommand | None:
         """Drop its messages to other nodes; theirs still arrive."""
 
@@ -54,7 +57,7 @@ class NodeControl(Protocol):
     def restart(self, node: str) -> FaultCommand | None:
         """Start a killed or stopped node again, with its data."""
 
-    def describe(self, node: str, kind: str) -> str:
+    def describe(self, node: str, kind: str, peer: str = "") -> str:
         """The target of this fault, for the user to confirm: pid and command line, or the command that would be
         run."""
 

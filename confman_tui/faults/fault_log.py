@@ -9,7 +9,7 @@ from confman_tui.cluster.attribution import SLACK_S
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState, Poll
 from confman_tui.faults.lifecycle import Change, FaultCycle, Limits
-from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, LINKS, ONE_WAY, UNDONE_BY, WORSE_LINKS, FaultKind
+from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, LINKS, ONE_WAY, PARTIAL, UNDONE_BY, FaultKind
 
 BY_OTHERS = "someone else"
 """`Fault.by` of an early return: a supervisor such as systemd, or an operator."""
@@ -72,7 +72,7 @@ class FaultLog:
         held = {cycle.node for cycle in self.open() if cycle.ended_at is None and cycle.fault.kind in AWAY}
         for cycle in self._watched:
             leaderless = bool(held) and view.leader is None and cycle.node in view.answering
-            cycle.blocked = cycle.ended_at is not None and (cycle.node in held or leaderless)
+            cycle.blocked = cycle.ended_at is not None and (not held.isdisjoint(cycle.fault.nodes) or leaderless)
             if cycle.ended_at is None or cycle.node not in view.answering:
                 cycle.missed_index = self._commit_index
             lagging = self._applied_index.get(cycle.node, cycle.missed_index) < cycle.missed_index
@@ -129,7 +129,7 @@ class FaultLog:
     def blame(self, old_leader: str, lost: float) -> Fault | None:
         """See `InjectedFaults`."""
         active = [cycle for cycle in self.cycles if _in_effect(cycle, lost)]
-        suspects = [cycle for cycle in active if cycle.node == old_leader and cycle not in self._blamed]
+        suspects = [cycle for cycle in active if old_leader in cycle.fault.nodes and cycle not in self._blamed]
         away = [cycle for cycle in active if cycle.fault.kind in AWAY]
         membership = self.view.membership
         if not suspects and len(membership.voters) - membership.votes(one.node for one in away) < membership.quorum:
@@ -145,7 +145,7 @@ class FaultLog:
             kind, ended = cycle.fault.kind, cycle.ended_at
             if not cycle.problem and ended is not None and 0.0 <= lost - ended < _RETURN_DISTURBS_S:
                 return f"this program had ended the {kind} of a node {lost - ended:.1f} s before"
-            if kind in (*ONE_WAY, *WORSE_LINKS) and _in_effect(cycle, lost):
+            if kind in (*ONE_WAY, *PARTIAL) and _in_effect(cycle, lost):
                 return f"this program was disturbing a node's links ({kind})"
         return ""
 

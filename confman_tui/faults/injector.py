@@ -14,7 +14,7 @@ from confman_tui.faults.control import FaultRefusedError, NodeControl
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.quorum import quorum_risk
-from confman_tui.settings.fault_kinds import AWAY, DONE, ENDS_PROCESS, UNDONE_BY, USUAL_DELAY_S, USUAL_LOSS
+from confman_tui.settings.fault_kinds import AWAY, DONE, ENDS_PROCESS, UNDONE_BY, USUAL_DELAY_S, USUAL_LOSS, done_words
 from confman_tui.settings.fault_means import FaultMeans
 
 _HANGING_CLIENTS = (
@@ -78,40 +78,68 @@ class FaultInjector:
         """The faults that were not undone yet."""
         return tuple(cycle.fault for cycle in self.log.standing())
 
-    def preview(self, kind: FaultKind, node: str) -> FaultPlan:
+    def preview(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
         """What a fault would do; raises FaultRefusedError if it is impossible or not allowed."""
         with self._lock:
-            self._check(kind, node)
-            hurts, risk = kind in UNDONE_BY, quorum_risk(self.log, kind, node)
-            target = self._control.describe(node, kind) if hurts else self.name(node)
+            node, peer = self._ends(kind, node, peer)
+            self._check(kind, node, peer)
+            hurts, risk = kind in UNDONE_BY, self.quorum_risk(kind, node, peer)
+            target = self._control.describe(node, kind, peer) if hurts else self.name(node)
             warnings = [f"No write will succeed until a node is back: {risk}."] if risk else []
             if kind in ENDS_PROCESS and (why := self.means.why_not(FaultKind.RESTART)):
                 warnings.append(f"This can't be undone from here: {why}.")
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.means.demo:
                 warnings.append(_HANGING_CLIENTS)
             asks = hurts and (bool(risk) or not self.means.demo)
-            lines = (self.command(kind, node, target), self.command(UNDONE_BY[kind], node)) if hurts else ()
+            lines = (
+                (self.command(kind, node, target, peer), self.command(UNDONE_BY[kind], node, peer=peer))
+                if hurts
+                else ()
+            )
             by_command = kind in self.means.commands
             return FaultPlan(node, kind, target, asks, " ".join(warnings), by_command, bool(risk), lines)
 
-    def command(self, kind: FaultKind, node: str, process: str = "") -> str:
+    def quorum_risk(self, kind: FaultKind, node: str, peer: str = "") -> str:
+        """See `faults.quorum`. A partition is safe if the cluster can do without one of its ends."""
+        if kind is not FaultKind.PARTITION:
+            return quorum_risk(self.log, kind, node)
+        risks = [quorum_risk(self.log, FaultKind.ISOLATE, end) for end in self._ends(kind, node, peer) if end]
+        return risks[0] if all(risks) else ""
+
+    def _ends(self, kind: FaultKind, node: str, peer: str) -> tuple[str, str]:
+        """Return the node that a fault is recorded for, and its peer. A partition without one gets a follower."""
+        if kind is not FaultKind.PARTITION:
+            return node, ""
+        view = self.log.view
+        followers = (one for one in view.answering if one not in (node, view.leader) and view.membership.votes([one]))
+        peer = peer or next(followers, "")
+        # Healing a node ends all its link faults, so the end without another fault is the better owner.
+        swap = self.means.demo and peer and self.log.standing(node) and not self.log.standing(peer)
+        return (peer, node) if swap else (node, peer)
+
+    def command(self, kind: FaultKind, node: str, process: str = "", peer: str = "") -> str:
         """Return the line of a confirmation for a fault or an undo; ``process``: the target of a signal."""
         if why := self.means.why_not(kind):
             return f"# no {kind}: {why}"
         if kind in self.means.commands:
-            return self._control.describe(node, kind)
+            return self._control.describe(node, kind, peer)
+        if peer:
+            return done_words(kind, self.name(node), None, self.name(peer))
         return f"{kind} {self.name(node)}" + f" ({process})" * bool(process)
 
-    def check_commands(self, kind: FaultKind, node: str) -> None:
+    def check_commands(self, kind: FaultKind, node: str, peer: str = "") -> None:
         """Raise FaultRefusedError if the command for this fault or its undo can't be spelled out, or could hit another
         node: discovered members may share a host, and etcd's may share a name."""
+        peer = self._ends(kind, node, peer)[1]
         for action in (kind, UNDONE_BY[kind]):
             if action not in self.means.commands:
                 continue
-            line = self._control.describe(node, action)  # also resolves {member} while the node is still a member
+            line = self._control.describe(node, action, peer)  # also resolves {member} while it is still a member
             for other in self.log.view.membership.endpoints:
                 try:
-                    shared = other != node and self._control.describe(other, action) == line
+                    shared = other != node and self._control.describe(other, action, peer) == line
+                    if action is FaultKind.PARTITION and other not in (node, peer):
+                        shared = shared or self._control.describe(node, action, other) == line
                 except FaultRefusedError:
                     continue
                 if shared:
@@ -123,21 +151,30 @@ class FaultInjector:
             self._control.prepare(node)
 
     def cause(
-        self, kind: FaultKind, node: str, by: str = "you", amount: float | None = None, *, keep_quorum: bool = True
+        self,
+        kind: FaultKind,
+        node: str,
+        by: str = "you",
+        amount: float | None = None,
+        *,
+        keep_quorum: bool = True,
+        peer: str = "",
     ) -> Fault:
         """Request a fault or an undo; raises FaultRefusedError if it is impossible or not allowed.
 
         Args:
             by: who asked for it.
             amount: see `Fault.amount`; None: the default of that kind.
+            peer: the other end of a partition.
             keep_quorum: False only if the user has asked for the loss of the quorum.
         """
         with self._lock:
-            self._check(kind, node)
-            if keep_quorum and (risk := quorum_risk(self.log, kind, node)):
+            node, peer = self._ends(kind, node, peer)
+            self._check(kind, node, peer)
+            if keep_quorum and (risk := self.quorum_risk(kind, node, peer)):
                 raise FaultRefusedError(f"{self.name(node)} was not {DONE[kind]}: {risk}")
             try:
-                request = self._apply(kind, node, by, amount)
+                request = self._apply(kind, node, by, amount, peer)
             except FaultRefusedError as error:
                 if kind not in UNDONE_BY:
                     self.log.record(Fault(kind, node, self._clock(), by), str(error))
@@ -188,7 +225,7 @@ class FaultInjector:
             return "start it yourself" + (f"; it ran as: {ran_as}" if ran_as else " (there is no usable --restart-cmd)")
         return ""
 
-    def _apply(self, kind: FaultKind, node: str, by: str, amount: float | None) -> Fault:
+    def _apply(self, kind: FaultKind, node: str, by: str, amount: float | None, peer: str = "") -> Fault:
         at = self._clock()
         if kind is FaultKind.SLOW:
             amount = USUAL_DELAY_S if amount is None else amount
@@ -196,6 +233,8 @@ class FaultInjector:
         elif kind is FaultKind.LOSE:
             amount = USUAL_LOSS if amount is None else amount
             command = self._control.lose(node, amount)
+        elif kind is FaultKind.PARTITION:
+            command = self._control.partition(node, peer)
         elif kind is FaultKind.STOP:
             command = self._control.terminate(node)
         else:
@@ -204,11 +243,13 @@ class FaultInjector:
         if command is None and not self.means.demo:
             # The signal was sent last: finding the process and starting the guard take a while.
             at = self._clock()
-        fault = Fault(kind, node, at, by, amount, command)
+        if kind is FaultKind.HEAL:
+            peer = max((cycle.fault.peer for cycle in self.log.standing(node)), default="")
+        fault = Fault(kind, node, at, by, amount, command, peer)
         self.log.record(fault)
         return fault
 
-    def _check(self, kind: FaultKind, node: str) -> None:
+    def _check(self, kind: FaultKind, node: str, peer: str) -> None:
         view = self.log.view
         if node not in view.membership.endpoints:
             if view.membership.member(node) is not None:
@@ -220,8 +261,12 @@ class FaultInjector:
             raise FaultRefusedError(f"{self.name(node)}: {why}")
         if why := self._why_no_fault(kind, node) if kind in UNDONE_BY else self._why_no_undo(kind, node):
             raise FaultRefusedError(f"{self.name(node)} {why}")
+        if kind is FaultKind.PARTITION and (peer == node or peer not in view.answering):
+            raise FaultRefusedError(f"{self.name(node)} can only be partitioned from another node that is up")
+        if peer and any({node, peer} == set(fault.nodes) for fault in self.standing()):
+            raise FaultRefusedError(f"{self.name(node)} is partitioned from {self.name(peer)} already")
         if kind in UNDONE_BY:
-            self.check_commands(kind, node)
+            self.check_commands(kind, node, peer)
 
     def _why_no_undo(self, kind: FaultKind, node: str) -> str:
         cycles = [cycle for cycle in self.log.standing(node) if UNDONE_BY[cycle.fault.kind] is kind]
@@ -237,7 +282,7 @@ class FaultInjector:
             if standing in ENDS_PROCESS:
                 return f"was {DONE[standing]} already: bring it back first"
             if standing is kind:
-                return f"is {DONE[kind]} already"
+                return f"is {DONE[kind]} already" + ": name it as the second node" * (kind is FaultKind.PARTITION)
             if standing is FaultKind.PAUSE and kind is FaultKind.STOP:
                 return "is paused and can't shut down: resume it first"
         away = {fault.node for fault in self.standing() if fault.kind in AWAY}

@@ -190,6 +190,11 @@ class FaultCycle:
                 yield Change.CONFIRMED
         if not self.pending or command is None or self.finished_at is None:
             return
+        if self.fault.peer and not self.was_leader and not command.problem and view.leader not in self.fault.nodes:
+            # Polls can't show a cut between two followers.
+            self.effect_at, self.confirmed_by = self.finished_at, "command"
+            yield Change.CONFIRMED
+            return
         shows_at = self.finished_at + _SIGNAL_S + self.limits.election_timeout_s * (kind in LINKS)
         self._unaffected = (view.node(self.node).last_answer or 0.0) > shows_at
         limit_s = SHUTDOWN_WITHIN_S if kind is FaultKind.STOP else EFFECT_WITHIN_S
@@ -203,6 +208,8 @@ class FaultCycle:
         replaced = self.was_leader and view.leader not in (None, self.node)
         if node.state in NO_ANSWER_STATES:
             return since if node.state is NodeState.REFUSED or replaced or view.at - since >= _SILENT_S else None
+        if self.fault.peer and (replaced or (view.leader and why_behind(view, view.node(self.fault.peer)))):
+            return view.at
         cut_off = self.fault.kind in LINKS and (self.was_leader or view.leader is not None) and why_behind(view, node)
         return view.at if cut_off else None
 
@@ -239,6 +246,8 @@ class FaultCycle:
         # A node whose links were cut a moment ago still looks healthy.
         unproven = self.fault.kind in LINKS and not self.undo_applied and self.confirmed_by != "polls"
         self.behind = why_behind(view, node) or ("behind the leader's log" if lagging else "")
+        if self.fault.peer in view.answering and why_behind(view, view.node(self.fault.peer)) and not self.behind:
+            self.behind = f"not seen to reach {self.fault.peer}"
         if not self.behind and (self.blocked or unproven or (node.last_answer or 0.0) <= ended_at):
             self.behind = "not seen to recover"
         if not self.behind:

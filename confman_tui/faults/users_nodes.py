@@ -24,7 +24,7 @@ from confman_tui.faults.guard import Guard, StillStands, Task, Undo
 from confman_tui.faults.local_process import Listener, accepts, find_listener, hidden_secrets
 from confman_tui.faults.shutdown import shutdown_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
-from confman_tui.settings.fault_means import UNDOING, FaultMeans, Target
+from confman_tui.settings.fault_means import UNDOING, FaultMeans, Target, names_peer
 
 PREPARED_S = 3.0
 """How long a process that was found counts as the one that listens on its port, in seconds."""
@@ -32,7 +32,8 @@ _NOTED_WITHIN_S = 10.0
 _LONGEST_LINE = 2000
 BY_SIGNALS = FaultMeans(signals=True)
 """Without any command."""
-_ENDS = {undoing: lasting for lasting, undoing in UNDOING.items()} | {FaultKind.KILL: FaultKind.PAUSE}
+_ENDS = {FaultKind.RESUME: FaultKind.PAUSE, FaultKind.KILL: FaultKind.PAUSE, FaultKind.HEAL: FaultKind.ISOLATE}
+"""The lasting fault that each command ends. The guard notes a partition as an isolation: one heal ends both."""
 
 
 class UsersNodes(WithoutLinks):
@@ -69,6 +70,8 @@ class UsersNodes(WithoutLinks):
         self._member_of = member_of
         self._members: dict[str, str] = {}
         """The last known names: Consul removes a dead server from its list, and we still have to restart it."""
+        self._peers: dict[str, str] = {}
+        """The other end of each node's latest partition, for the command that heals it."""
         self._ended: dict[str, Listener] = {}
         self._shown: dict[str, Listener] = {}
         self._prepared: dict[str, tuple[float, Listener]] = {}
@@ -78,11 +81,11 @@ class UsersNodes(WithoutLinks):
         self._lock = RLock()
         atexit.register(self.close)
 
-    def describe(self, node: str, kind: str = FaultKind.KILL) -> str:
+    def describe(self, node: str, kind: str = FaultKind.KILL, peer: str = "") -> str:
         """The command, or pid and command line of the process. From now on, only this process may be signalled
         there. For a restart without a command, the command line of the process that was ended."""
         if kind in self._means.commands:
-            return self._line(FaultKind(kind), node)
+            return self._line(FaultKind(kind), node, peer)
         if kind == FaultKind.RESTART:
             return plain(shlex.join(self._ended[node].arguments), _LONGEST_LINE) if node in self._ended else ""
         with self._lock:
@@ -157,6 +160,11 @@ class UsersNodes(WithoutLinks):
         """Cut its links; refused without a command."""
         return self._run(FaultKind.ISOLATE, node)
 
+    def partition(self, node: str, peer: str) -> FaultCommand:
+        """Cut one link; refused without a command."""
+        self._peers[node] = peer
+        return self._run(FaultKind.PARTITION, node)
+
     def heal(self, node: str) -> FaultCommand:
         """Restore them."""
         return self._run(FaultKind.HEAL, node)
@@ -201,19 +209,22 @@ class UsersNodes(WithoutLinks):
 
     # -- commands
 
-    def _words(self, kind: FaultKind, node: str) -> tuple[str, ...]:
-        if why := self._means.why_not(kind):
-            raise FaultRefusedError(why)
+    def _placeholders(self, node: str) -> Target:
         member = self._members[node] = self._member_of(node) or self._members.get(node, "")
         number = self._nodes.index(node) + 1 if node in self._nodes else 0  # see `FaultMeans.by_position`
-        target = Target(host_of(node), port_of(node), number, self._name_of(node), member)
-        try:
-            return self._means.words(kind, target)
-        except ValueError as error:
-            raise FaultRefusedError(f"{node} {error}") from None
+        return Target(host_of(node), port_of(node), number, self._name_of(node), member)
 
-    def _line(self, kind: FaultKind, node: str) -> str:
-        return shlex.join(hidden_secrets(self._words(kind, node)))
+    def _words(self, kind: FaultKind, node: str, peer: str = "") -> tuple[str, ...]:
+        if why := self._means.why_not(kind):
+            raise FaultRefusedError(why)
+        peer = (peer or self._peers.get(node, "")) if names_peer(self._means.commands[kind]) else ""
+        try:
+            return self._means.words(kind, self._placeholders(node), self._placeholders(peer) if peer else None)
+        except ValueError as error:
+            raise FaultRefusedError(f"{' or '.join(filter(None, (node, peer)))} {error}") from None
+
+    def _line(self, kind: FaultKind, node: str, peer: str = "") -> str:
+        return shlex.join(hidden_secrets(self._words(kind, node, peer)))
 
     def _run(self, kind: FaultKind, node: str) -> FaultCommand:
         command, log = FaultCommand(self._line(kind, node)), ""
@@ -223,7 +234,7 @@ class UsersNodes(WithoutLinks):
                 self._log_folder.mkdir(parents=True, exist_ok=True)
                 log = str(self._log_folder / f"node-{port_of(node)}.log")
         undoing = UNDOING.get(kind)
-        lasting, undo = (None, Undo()) if undoing is None else (kind, Undo(self._words(undoing, node)))
+        lasting, undo = (None, Undo()) if undoing is None else (_ENDS[undoing], Undo(self._words(undoing, node)))
 
         def ended(answer: Future[str]) -> None:
             command.problem = answer.result()

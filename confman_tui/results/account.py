@@ -235,7 +235,7 @@ def account_of(result: ScenarioResult, name: Name = short_node) -> tuple[Happeni
 def _happened(result: ScenarioResult, name: Name) -> Iterator[Happening]:
     started = result.outcome.started
     for one in result.faults:
-        fault = Fault(one.kind, one.node, started - result.warmup_s + one.offset_s, one.by, one.amount)
+        fault = Fault(one.kind, one.node, started - result.warmup_s + one.offset_s, one.by, one.amount, peer=one.peer)
         missed = f" was not possible: {one.not_done}" if one.not_done else ""
         yield Happening(fault.at, Kind.FAULT, fault_words(fault, name) + missed)
         if one.returned_early_s is not None:
@@ -276,7 +276,8 @@ def happenings(
 
 def fault_words(fault: Fault, name: Name = short_node) -> str:
     """``kill 127.0.0.1:6100 (you)``, ``slow :6100 by 200 ms (schedule)``."""
-    return f"{done_words(fault.kind, name(fault.node) if fault.node else 'a node', fault.amount)} ({fault.by})"
+    node, peer = name(fault.node) if fault.node else "a node", fault.peer and name(fault.peer)
+    return f"{done_words(fault.kind, node, fault.amount, peer)} ({fault.by})"
 
 
 def cause_words(election: Election, name: Name = short_node) -> str:

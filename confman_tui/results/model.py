@@ -201,6 +201,8 @@ class RunFault:
     """When someone else brought the node back."""
     recovered_s: float | None = None
     """When the node had caught up and voted again."""
+    peer: str = ""
+    """See `Fault.peer`."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -85,7 +85,7 @@ class SessionCommands(Protocol):
         """Start the demo cluster and use it, if there is no cluster (phase OFFLINE) or instead of the one being looked
         for."""
 
-    def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
+    def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
         """The effect of a fault. It blocks: finding the process behind a port takes tenths of a
         second, or more on a busy machine.
 
@@ -96,8 +96,8 @@ class SessionCommands(Protocol):
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
         """Return the plan of a drill with all its commands. Blocks and raises as `preview_fault` does."""
 
-    def cause_fault(self, kind: FaultKind, node: str) -> None:
-        """Cause a fault. The user has confirmed it where `preview_fault` requires that."""
+    def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
+        """Cause a fault, confirmed where `preview_fault` requires that; ``peer``: the other end of a partition."""
 
     def revive(self) -> None:
         """Resume, heal or restart every node that this program paused, isolated or killed, and demo nodes that ended by

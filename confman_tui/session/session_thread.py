@@ -220,11 +220,11 @@ class SessionThread:
         """See `SessionCommands.change_rate`."""
         self._post(Activities.do_at_once, lambda session: changes.change_rate(session, factor))
 
-    def cause_fault(self, kind: FaultKind, node: str) -> None:
+    def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
         """See `SessionCommands.cause_fault`."""
         # Another node may have failed while the confirmation was open.
         warned, self._warned_of_quorum = self._warned_of_quorum == (kind, node), None
-        self._post(Activities.cause_fault, kind, node, not warned)
+        self._post(Activities.cause_fault, kind, node, not warned, peer)
 
     def revive(self) -> None:
         """See `SessionCommands.revive`."""
@@ -242,9 +242,9 @@ class SessionThread:
         if cluster is not None:
             cluster.watch.note_screen_lag(seconds)
 
-    def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
+    def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
         """See `SessionCommands.preview_fault`."""
-        plan = self._injector().preview(kind, node)
+        plan = self._injector().preview(kind, node, peer)
         self._warned_of_quorum = (kind, node) if plan.removes_quorum else None
         return plan
 

@@ -8,8 +8,8 @@ from collections.abc import Iterable
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
 from confman_tui.settings.demo_timing import settle_demo_timing
-from confman_tui.settings.fault_kinds import LINKS, ROLLING_RESTART
-from confman_tui.settings.fault_means import FLAGS, UNDOING, FaultMeans
+from confman_tui.settings.fault_kinds import LINKS, ROLLING_RESTART, FaultKind
+from confman_tui.settings.fault_means import FLAGS, UNDOING, FaultMeans, names_peer
 from confman_tui.settings.fault_schedule import RandomFaults, parse
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
@@ -356,6 +356,13 @@ def _check_flags_that_need_another(draft: Draft) -> None:
     for kind, undoing in UNDOING.items():
         if kind in means.commands and undoing not in means.commands:
             raise UsageError(f"--{kind}-cmd needs --{undoing}-cmd, which is run at the end, whatever happens")
+    for_pairs = {FaultKind.PARTITION} if FaultKind.ISOLATE in means.commands else {FaultKind.PARTITION, FaultKind.HEAL}
+    for kind, command in means.commands.items():
+        if kind not in for_pairs and names_peer(command):
+            raise UsageError(
+                f"the command for {kind} has no peer: {{peer_…}} is for --partition-cmd, and for --heal-cmd unless "
+                "that also ends an isolation"
+            )
     if draft.command == DRILL and (why := means.why_no_drill(values["fault"])):
         advice = "" if values["demo"] else "; --demo makes a cluster of its own"
         raise UsageError(f"--fault {values['fault']}: {why}{advice}")

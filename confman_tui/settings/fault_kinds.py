@@ -30,6 +30,8 @@ class FaultKind(StrEnum):
     """Each message that it sends to another node is late (demo cluster only)."""
     LOSE = "lose"
     """A share of the messages that other nodes send to it is lost (demo cluster only)."""
+    PARTITION = "partition"
+    """Its Raft link with one other node, the peer, is cut (on the demo cluster, or by command)."""
 
 
 DONE = {
@@ -44,6 +46,7 @@ DONE = {
     FaultKind.DEAFEN: "deafened",
     FaultKind.SLOW: "slowed",
     FaultKind.LOSE: "losing messages",
+    FaultKind.PARTITION: "partitioned",
 }
 """What a node is after each."""
 ROLLING_RESTART = "rolling-restart"
@@ -60,9 +63,11 @@ AWAY = (*USUAL, *ONE_WAY)
 """Kinds that separate a node from the others."""
 CUT_OFF = (FaultKind.ISOLATE, *ONE_WAY)
 """Kinds that separate a node but leave its process and its HTTP alone."""
-HURTING = (*AWAY, *WORSE_LINKS)
+PARTIAL = (*WORSE_LINKS, FaultKind.PARTITION)
+"""Kinds under which a leader may stay in office."""
+HURTING = (*AWAY, *PARTIAL)
 """All faults, without the kinds that undo them."""
-LINKS = (*CUT_OFF, *WORSE_LINKS)
+LINKS = (*CUT_OFF, *PARTIAL)
 """Faults of Raft links."""
 UNDONE_BY = {
     **dict.fromkeys(ENDS_PROCESS, FaultKind.RESTART),
@@ -90,9 +95,11 @@ def amount_words(kind: FaultKind, amount: float | None) -> str:
     return ""
 
 
-def done_words(kind: FaultKind, node: str, amount: float | None) -> str:
+def done_words(kind: FaultKind, node: str, amount: float | None, peer: str = "") -> str:
     """A fault of the node with this name, in words: ``kill :6100``, ``slow :6100 by 200 ms``, ``lose 20 % to
-    :6100``."""
+    :6100``, ``partition :6100 from :6200``."""
+    if kind is FaultKind.PARTITION and peer:
+        return f"{kind} {node} from {peer}"
     if kind is FaultKind.SLOW:
         return f"{kind} {node} {amount_words(kind, amount)}"
     if kind is FaultKind.LOSE:

@@ -13,19 +13,21 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from confman_tui.settings.fault_kinds import LINKS, ROLLING_RESTART, FaultKind, drill_kind
+from confman_tui.settings.fault_kinds import DROPS_MESSAGES, LINKS, ROLLING_RESTART, UNDONE_BY, FaultKind, drill_kind
 from confman_tui.settings.values import text
 from confman_tui.systems import ETCD
 
 SIGNALS: Final = {FaultKind.KILL: "KILL", FaultKind.STOP: "TERM", FaultKind.PAUSE: "STOP", FaultKind.RESUME: "CONT"}
 """What ``{signal}`` stands for."""
 COMMANDED: Final = tuple(map(FaultKind, ("kill", "restart", "pause", "resume", "isolate", "heal", "stop")))
-"""What can have a command."""
-FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in COMMANDED))
-UNDOING: Final = {FaultKind.PAUSE: FaultKind.RESUME, FaultKind.ISOLATE: FaultKind.HEAL}
+"""What ``--fault-cmd`` can do. A partition needs a command of its own."""
+_OWN_COMMAND: Final = (*COMMANDED, FaultKind.PARTITION)
+FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in _OWN_COMMAND))
+UNDOING: Final = {kind: UNDONE_BY[kind] for kind in (FaultKind.PAUSE, FaultKind.PARTITION, FaultKind.ISOLATE)}
 """What would last when the program ends, and what undoes it."""
 _WHICH: Final = ("host", "port", "number", "index", "name", "member")
-_PLACE: Final = re.compile(rf"(?<!\$)\{{({'|'.join(_WHICH)}|signal|fault)\}}")
+_WHICH_PEER: Final = tuple(f"peer_{name}" for name in _WHICH)
+_PLACE: Final = re.compile(rf"(?<!\$)\{{({'|'.join((*_WHICH, *_WHICH_PEER))}|signal|fault)\}}")
 _NAME: Final = re.compile(r"(?a)[A-Za-z0-9][A-Za-z0-9._-]{0,252}")
 
 
@@ -50,6 +52,18 @@ def fault_command(value: str) -> str:
             "must say what is done: {signal} stands for KILL, TERM, STOP or CONT, {fault} for kill, restart and so on"
         )
     return command
+
+
+def partition_command(value: str) -> str:
+    """The text of ``--partition-cmd``; raises ValueError unless it names both nodes."""
+    command = node_command(value)
+    if not names_peer(command):
+        raise ValueError(f"must also say which node is the other end: {', '.join(f'{{{n}}}' for n in _WHICH_PEER)}")
+    return command
+
+
+def names_peer(command: str) -> bool:
+    return bool(set(_PLACE.findall(command)).intersection(_WHICH_PEER))
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +92,7 @@ class FaultMeans:
     commands: Mapping[FaultKind, str] = field(default_factory=dict)
     """The user's, by what they do."""
     links: bool = True
-    """Whether a demo cluster's Raft links are this program's own."""
+    """Whether a demo cluster's Raft links are this program's own, so that single messages can be dropped."""
 
     @classmethod
     def of(cls, values: Mapping[str, Any], *, demo: bool | None = None) -> FaultMeans:
@@ -92,7 +106,7 @@ class FaultMeans:
         commands: dict[FaultKind, str] = {}
         if (common := values["fault_cmd"]) is not None:
             commands = dict.fromkeys(SIGNALS if "signal" in _PLACE.findall(common) else COMMANDED, common)
-        commands |= {kind: own for kind in COMMANDED if (own := values[f"{kind}_cmd"]) is not None}
+        commands |= {kind: own for kind in _OWN_COMMAND if (own := values[f"{kind}_cmd"]) is not None}
         return cls(False, values["allow_faults"], commands)
 
     @property
@@ -103,16 +117,22 @@ class FaultMeans:
     @property
     def by_position(self) -> bool:
         """Whether a command names a node by its place in ``--nodes``, which a discovered one does not have."""
-        return any({"number", "index"}.intersection(_PLACE.findall(line)) for line in self.commands.values())
+        return any(
+            place.endswith(("number", "index")) for line in self.commands.values() for place in _PLACE.findall(line)
+        )
 
     def why_not(self, kind: FaultKind) -> str:
         """Why this can't be done to a node, as a clause; empty if it can."""
-        if not self.links and kind in LINKS:
-            return "Raft links can be touched on the embedded cluster only (--demo without --system)"
+        if not self.links and kind in DROPS_MESSAGES:
+            return (
+                f"{kind} drops single Raft messages, which the relay between etcd's members can't do in a byte stream "
+                "(use isolate, partition or slow)"
+            )
         if self.demo or kind in self.commands or (self.signals and kind in SIGNALS):
             return ""
         if kind in (*LINKS, FaultKind.HEAL):
-            own = " or with --isolate-cmd and --heal-cmd" if kind in COMMANDED else ""
+            cut = kind if kind is FaultKind.PARTITION else FaultKind.ISOLATE
+            own = f" or with --{cut}-cmd and --heal-cmd" if kind in _OWN_COMMAND else ""
             return f"Raft links can be touched on the demo cluster only (--demo){own}"
         if kind is FaultKind.RESTART:
             return "no --restart-cmd says how to start a node again"
@@ -133,19 +153,24 @@ class FaultMeans:
         words = shlex.split(self.commands[kind])
         return tuple(_PLACE.sub(lambda place: values.get(place[1], place[0]), word) for word in words)
 
-    def words(self, kind: FaultKind, target: Target) -> tuple[str, ...]:
-        """The command line that does this to a node.
+    def words(self, kind: FaultKind, target: Target, peer: Target | None = None) -> tuple[str, ...]:
+        """The command line that does this to a node; ``peer``: the other end of a partition.
 
         Raises:
             ValueError: it needs the node's name, which is not plain; the text continues a sentence about the node.
         """
+        peers = {} if peer is None else self._placeholders(kind, peer, "peer_")
+        return self._filled(kind, self._placeholders(kind, target, "") | peers)
+
+    def _placeholders(self, kind: FaultKind, target: Target, prefix: str) -> dict[str, str]:
         meant = {"host": target.host, "port": str(target.port)}
         meant |= {"number": str(target.number), "index": str(target.number - 1)}
-        used = _PLACE.findall(self.commands[kind])
+        found = _PLACE.findall(self.commands[kind])
+        used = [name for name in _WHICH if prefix + name in found]
         if "member" in used and not target.member:
             raise ValueError("has no known member name, so {member} can't be used: take {host} or {number}")
         names = {"name": target.name, "member": target.member}
         # Names are the server's text, and a command may pass them on to a shell elsewhere, as ssh does.
         if any(place in used and not _NAME.fullmatch(name) for place, name in names.items()):
             raise ValueError("has a name with characters other than letters, digits, dots, hyphens and underscores")
-        return self._filled(kind, meant | names)
+        return {prefix + name: value for name, value in (meant | names).items()}

@@ -2,14 +2,14 @@
 
 A schedule is a list of steps, separated by semicolons. A step names the fault, the node, the time after the run's first
 request and the duration: ``kill leader @10s for 8s``, ``pause majority @40s for 3s``, ``slow follower by 200ms @5s for
-10s``, ``lose 20% to node:2 @5s for 10s``, ``revive all @55s``.
+10s``, ``lose 20% to node:2 @5s for 10s``, ``partition leader from follower @5s for 10s``, ``revive all @55s``.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from random import Random
 
 from confman_tui.core.quorum import quorum_of
@@ -29,6 +29,7 @@ _VERBS = (*(kind.value for kind in HURTING), REVIVE)
 _TIME = r"[0-9.]+ ?(?:ms|s|m|h)?"
 _STEP = re.compile(
     rf"(?ai)(?P<verb>[a-z]+)(?: +(?P<share>[0-9.]+) ?% +to)? +(?P<target>[a-z]+(?::[0-9]+)?)"
+    r"(?: +from +(?P<peer>[a-z]+(?::[0-9]+)?))?"
     rf"(?: +by +(?P<delay>{_TIME}))? *@ ?(?P<at>{_TIME})(?: +for +(?P<length>{_TIME}))?"
 )
 _RANDOM = re.compile(r"(?ai)random: ?([0-9]{1,9})")
@@ -53,6 +54,8 @@ class FaultStep:
     """Seconds until it is undone; None: it lasts until another step undoes it, or to the run's end."""
     amount: float | None = None
     """Seconds that messages are late (``slow``), or the share of them that is lost (``lose``)."""
+    peer: str = ""
+    """The other end of a partition, in the form of `target`."""
 
     @property
     def kind(self) -> FaultKind | None:
@@ -69,8 +72,13 @@ class FaultStep:
         """The node's number in a target such as ``node:2``."""
         return int(self.target.removeprefix(NODE)) if self.target.startswith(NODE) else None
 
+    @property
+    def ends(self) -> tuple[FaultStep, ...]:
+        """The step and, for a partition, the same step with its peer as the target."""
+        return (self, replace(self, target=self.peer, peer=self.target)) if self.peer else (self,)
+
     def __str__(self) -> str:
-        what = f"{self.verb} {self.target}"
+        what = f"{self.verb} {self.target}" + f" from {self.peer}" * bool(self.peer)
         if self.amount is not None:
             slow = self.verb == FaultKind.SLOW
             what = (
@@ -155,9 +163,14 @@ def _step(text: str) -> FaultStep:
     verb, target = match["verb"].lower(), match["target"].lower()
     if verb not in _VERBS:
         raise ScheduleError(f"{shown(text)}: the faults are {', '.join(_VERBS)}")
-    targets = (ALL,) if verb == REVIVE else (LEADER, FOLLOWER, MAJORITY)
-    if target not in targets and not re.fullmatch(rf"(?a){NODE}[1-9][0-9]{{0,2}}", target):
-        raise ScheduleError(f"{shown(text)}: {verb} takes {', '.join(targets)} or {NODE}N, N from 1 on")
+    peer = (match["peer"] or "").lower()
+    if (verb == FaultKind.PARTITION) != bool(peer) or (peer == target != FOLLOWER):
+        how = "partition takes two different nodes, and no other fault does"
+        raise ScheduleError(f"{shown(text)}: {how}, such as partition leader from follower @5s")
+    targets = (ALL,) if verb == REVIVE else (LEADER, FOLLOWER) if peer else (LEADER, FOLLOWER, MAJORITY)
+    for end in (target, peer or target):
+        if end not in targets and not re.fullmatch(rf"(?a){NODE}[1-9][0-9]{{0,2}}", end):
+            raise ScheduleError(f"{shown(text)}: {verb} takes {', '.join(targets)} or {NODE}N, N from 1 on")
     if match["delay"] and verb != FaultKind.SLOW:
         raise ScheduleError(f"{shown(text)}: only slow takes a time with by, such as slow follower by 200ms @5s")
     if match["share"] and verb != FaultKind.LOSE:
@@ -170,7 +183,7 @@ def _step(text: str) -> FaultStep:
     try:
         amount = _delay(match["delay"]) if match["delay"] else _share(match["share"]) if match["share"] else None
         length = round(_length(match["length"]), 9) if match["length"] else None
-        return FaultStep(verb, target, round(_moment(match["at"]), 9), length, amount and round(amount, 9))
+        return FaultStep(verb, target, round(_moment(match["at"]), 9), length, amount and round(amount, 9), peer)
     except ValueError as error:
         raise ScheduleError(f"{shown(text)}: {error}") from None
 
@@ -207,8 +220,10 @@ def check(schedule: Schedule, means: FaultMeans, *, nodes: int, ends_s: float | 
     for step in schedule:
         if step.kind is not None and (why := means.why_not(step.kind)):
             raise ScheduleError(f"'{step}': {why}")
-        if step.number is not None and step.number > nodes:
-            raise ScheduleError(f"'{step}': there is no node {step.number}, the cluster has {_nodes(nodes)}")
+        if (number := max(end.number or 0 for end in step.ends)) > nodes:
+            raise ScheduleError(f"'{step}': there is no node {number}, the cluster has {_nodes(nodes)}")
+        if step.peer and nodes < 3:
+            raise ScheduleError(f"'{step}' needs at least three nodes, and the cluster has {_nodes(nodes)}")
         if nodes == 1 and step.kind in AWAY:
             raise ScheduleError(f"'{step}' takes the cluster's only node, and a cluster without any can't be measured")
         if step.kind in ENDS_PROCESS and step.for_s is not None and (why := means.why_not(FaultKind.RESTART)):

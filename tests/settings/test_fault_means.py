@@ -71,7 +71,9 @@ def test_what_is_possible_by_which_means():
     assert not any(map(FaultMeans(demo=True).why_not, FaultKind))
 
 
-def test_the_links_of_a_demo_cluster_of_etcd_are_its_own():
+def test_the_demo_of_etcd_refuses_by_name_what_a_byte_stream_cannot_imitate():
     means = FaultMeans.of({"demo": True, "system": "etcd"})
     assert not means.why_not(FaultKind.PAUSE)
-    assert "embedded cluster only" in means.why_not(FaultKind.ISOLATE)
+    refused = {kind: why for kind in FaultKind if (why := means.why_not(kind))}
+    assert set(refused) == {"mute", "deafen", "lose"}
+    assert all(why.startswith(f"{kind} drops") and "--demo" not in why for kind, why in refused.items())

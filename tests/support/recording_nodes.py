@@ -67,6 +67,9 @@ class Nodes:
         self._did("isolate", node)
         self.cut.add(node)
 
+    def partition(self, node: str, peer: str) -> None:
+        self._did(f"partition from {peer}", node)
+
     def mute(self, node: str) -> None:
         self._did("mute", node)
         self.cut.add(node)
@@ -89,7 +92,7 @@ class Nodes:
         self._did("restart", node)
         self.dead.discard(node)
 
-    def describe(self, node: str, kind: str = "") -> str:
+    def describe(self, node: str, kind: str = "", peer: str = "") -> str:
         if self.fails:
             raise FaultRefusedError(self.fails)
         return f"pid 7: {node}"

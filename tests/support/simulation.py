@@ -120,7 +120,7 @@ class SimulatedHost:
     def prepare(self, node: str) -> None:
         """Nothing takes long."""
 
-    def describe(self, node: str, kind: str) -> str:
+    def describe(self, node: str, kind: str, peer: str = "") -> str:
         return f"{kind}-it {node}"
 
     def request(self, kind: FaultKind, node: str, amount: float | None = None) -> FaultCommand | None:

@@ -222,7 +222,8 @@ def bound_mark(bound: GeneratorBound) -> str:
 
 def fault_mark(fault: Fault) -> str:
     """A fault in the column of marks: ``kill 127.0.0.1:6100 (drill)``."""
-    return f"{done_words(fault.kind, short_node(fault.node), fault.amount)} ({fault.by})"
+    peer = fault.peer and short_node(fault.peer)
+    return f"{done_words(fault.kind, short_node(fault.node), fault.amount, peer)} ({fault.by})"
 
 
 def window_mark(window: WriteWindow) -> str:

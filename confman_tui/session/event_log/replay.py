@@ -191,7 +191,7 @@ class ReplaySession:
     def note_screen_lag(self, seconds: float) -> None:
         """Ignored: nothing is measured."""
 
-    def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
+    def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
         """Refused.
 
         Raises:

@@ -48,10 +48,17 @@ class FaultTracker:
         )
 
     def cause(
-        self, kind: FaultKind, node: str, by: str, amount: float | None = None, *, keep_quorum: bool = True
+        self,
+        kind: FaultKind,
+        node: str,
+        by: str,
+        amount: float | None = None,
+        *,
+        keep_quorum: bool = True,
+        peer: str = "",
     ) -> Fault:
         """Request a fault or an undo at once; see `FaultInjector.cause`."""
-        request = self.injector.cause(kind, node, by, amount, keep_quorum=keep_quorum)
+        request = self.injector.cause(kind, node, by, amount, keep_quorum=keep_quorum, peer=peer)
         self._requested(request)
         return request
 

@@ -160,17 +160,17 @@ class Activities:
         except Exception as error:
             self._report_defect(error)
 
-    def cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool) -> None:
+    def cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool, peer: str = "") -> None:
         """Inject a fault in a separate task, since fast polling has to start first."""
-        task = asyncio.create_task(self._cause_fault(kind, node, keep_quorum), name=f"{kind} {node}")
+        task = asyncio.create_task(self._cause_fault(kind, node, keep_quorum, peer), name=f"{kind} {node}")
         self._faults.add(task)
         task.add_done_callback(self._faults.discard)
 
-    async def _cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool) -> None:
+    async def _cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool, peer: str) -> None:
         try:
             tracker = self._session.cluster.incidents.tracker
             await tracker.expect(kind, node, [node], by=BY_PERSON)
-            tracker.cause(kind, node, BY_PERSON, keep_quorum=keep_quorum)
+            tracker.cause(kind, node, BY_PERSON, keep_quorum=keep_quorum, peer=peer)
         except (FaultRefusedError, ConfmanTuiError) as error:
             self._notice(str(error), Level.WARNING)
 

@@ -34,12 +34,12 @@ from confman_tui.session.running.drill_rules import (
     too_uncertain,
     why_not_steady,
 )
-from confman_tui.settings.fault_kinds import UNDONE_BY, WORSE_LINKS
+from confman_tui.settings.fault_kinds import PARTIAL, UNDONE_BY
 from confman_tui.settings.scenarios import DRILL_NAME
 
 _CHECK_EVERY_S = 0.05
 KEPT_LEADER_S = 10.0
-"""With impaired links (`WORSE_LINKS`), a leader that is not lost within this time counts as kept."""
+"""With impaired links (`PARTIAL`), a leader that is not lost within this time counts as kept."""
 COST_LIMIT_S = 10.0
 """How long to wait at least, after a recovery, until its cost is known."""
 DOWN_S = 2.0
@@ -193,7 +193,7 @@ class _Rounds:
             return election_has("first_write_s")
 
         # The leader may be kept, which is not a failure.
-        if plan.kind in WORSE_LINKS and not await self._wait(
+        if plan.kind in PARTIAL and not await self._wait(
             lambda: resumed() or host.unfinished() is not None, KEPT_LEADER_S
         ):
             return False
@@ -276,7 +276,7 @@ class _Rounds:
             return "stopped"
         if cycle.effect_at is None:
             return no_effect_text(cycle)
-        if election is None and plan.kind in WORSE_LINKS:
+        if election is None and plan.kind in PARTIAL:
             return f"no election within {KEPT_LEADER_S:g} s: the leader was kept despite impaired links"
         missing = "election was seen" if election is None and cycle.was_leader else "write was acknowledged"
         return f"no {missing} within {plan.recovery_limit_s:g} s of the fault"

@@ -11,6 +11,7 @@ import contextlib
 from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass
+from itertools import product
 from math import inf
 
 from confman_tui.cluster.elections import FaultKind
@@ -18,7 +19,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.faults.quorum import quorum_risk, unavailable
+from confman_tui.faults.quorum import unavailable
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.saving.run_faults import BY_SCHEDULE, RunFaults
@@ -143,7 +144,7 @@ class FaultConductor:
             await self._wait_until(self._now() + _CHECK_EVERY_S)
         self._obstacle, nodes = "", nodes_of_step(self._log, step)
         if not nodes:
-            self._missed(kind, "", step, step.at_s, f"no {step.target} is up")
+            self._missed(kind, "", step, step.at_s, _missing(step))
         for node in nodes:
             if risk := self._accident(step, kind, node):
                 self._halted = True
@@ -158,7 +159,7 @@ class FaultConductor:
         returning = {cycle.node for cycle in (*overrunning, *(one for one in self._log.open() if one.recovering))}
         if not nodes:
             can_elect = view.membership.spare_votes(set(view.answering) - unavailable(self._log).keys()) >= 0
-            return f"no {step.target} is up" if returning or (step.target == LEADER and can_elect) else ""
+            return _missing(step) if returning or (LEADER in (step.target, step.peer) and can_elect) else ""
         if step.target == MAJORITY and returning:
             return "a node is still recovering from an earlier fault"
         if nodes[0] in returning and (nodes[0] not in view.answering or self._log.standing(nodes[0])):
@@ -167,23 +168,26 @@ class FaultConductor:
 
     def _accident(self, step: FaultStep, kind: FaultKind, node: str) -> str:
         """Why the fault would remove the quorum although the schedule does not ask for that; empty if it would not."""
-        return "" if self._asks_for_quorum_loss(step, node) else quorum_risk(self._log, kind, node)
+        asked = self._asks_for_quorum_loss(step, node)
+        return "" if asked else self._tracker.injector.quorum_risk(kind, node, peer_of_step(self._log, step))
 
     def _asks_for_quorum_loss(self, step: FaultStep, node: str) -> bool:
         membership = self._log.view.membership
         overlapping = {
-            held.cycle.node
+            node if node in held.cycle.fault.nodes else held.cycle.node
             for held in self._held
-            if held.cycle.standing and held.cycle.fault.kind in AWAY and held.planned_end_s > step.at_s
+            if held.cycle.standing and held.planned_end_s > step.at_s
+            if held.cycle.fault.kind in (*AWAY, FaultKind.PARTITION)
         }
         planned_left = len(membership.voters) - membership.votes({*overlapping, node})
         return step.target == MAJORITY or (bool(overlapping) and planned_left < membership.quorum)
 
     def _request(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float) -> bool:
         amount = step.amount if kind is step.kind else None
+        peer = peer_of_step(self._log, step) if kind is step.kind else ""
         keep_quorum = not self._asks_for_quorum_loss(step, node)
         try:
-            request = self._tracker.cause(kind, node, BY_SCHEDULE, amount, keep_quorum=keep_quorum)
+            request = self._tracker.cause(kind, node, BY_SCHEDULE, amount, keep_quorum=keep_quorum, peer=peer)
         except FaultRefusedError as error:
             self._missed(kind, node, step, planned_s, str(error))
             return False
@@ -197,9 +201,8 @@ class FaultConductor:
     # -- undoing
 
     def _revive(self, step: FaultStep) -> None:
-        cycles = [
-            one for one in self._log.standing() if step.target == ALL or one.node in nodes_of_step(self._log, step)
-        ]
+        nodes = set(nodes_of_step(self._log, step))
+        cycles = [one for one in self._log.standing() if step.target == ALL or nodes.intersection(one.fault.nodes)]
         self._held = [held for held in self._held if held.cycle not in cycles]
         self._held += [_Held(cycle, step, step.at_s, at_once=True) for cycle in cycles]
         self._undo_due()
@@ -214,8 +217,28 @@ class FaultConductor:
                 self._request(UNDONE_BY[held.cycle.fault.kind], held.cycle.node, held.step, held.planned_end_s)
 
 
+def _missing(step: FaultStep) -> str:
+    return f"{step.target} and {step.peer} are not two nodes that are up" if step.peer else f"no {step.target} is up"
+
+
 def nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
     """Return the nodes that a step's target means at present."""
+    if step.peer:
+        return _link(log, step)[:1]
+    return _candidates(log, step)[: 1 if step.target == FOLLOWER else None]
+
+
+def peer_of_step(log: FaultLog, step: FaultStep) -> str:
+    """Return the node that the other end of a partition means at present; empty if there is none."""
+    return "".join(_link(log, step)[1:]) if step.peer else ""
+
+
+def _link(log: FaultLog, step: FaultStep) -> list[str]:
+    pairs = product(*(_candidates(log, end) for end in step.ends))
+    return next(([node, peer] for node, peer in pairs if node != peer), [])
+
+
+def _candidates(log: FaultLog, step: FaultStep) -> list[str]:
     view = log.view
     if step.number is not None:
         return [node.node for node in view.nodes[step.number - 1 : step.number]]
@@ -226,7 +249,7 @@ def nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
     voters = [node for node in view.answering if node not in away and view.membership.votes([node])]
     followers = [node for node in voters if node != view.leader]
     if step.target == FOLLOWER:
-        return followers[:1]
+        return followers
     targets = followers if view.leader_is_unlisted else [*leader, *followers]
     # The last node is spared if the quorum is lost without it: with one of two voters, for instance.
     spare_last = step.kind in AWAY and not view.membership.unlisted

@@ -56,7 +56,7 @@ def _check_commands(settings: Settings, means: FaultMeans, nodes: Sequence[str])
         targets = [
             Target(host_of(node), port_of(node), at, f"NAME-{at}", f"MEMBER-{at}") for at, node in enumerate(nodes, 1)
         ]
-        lines = [shlex.join(hidden_secrets(means.words(kind, target))) for target in targets]
+        lines = [shlex.join(hidden_secrets(means.words(kind, target, targets[0]))) for target in targets]
         if len(set(lines)) < len(lines):
             raise UsageError(f"the command for {kind} would be the same for several nodes: {lines[-1]}")
 

@@ -81,7 +81,14 @@ class RunFaults:
 
         step, planned_s = self._planned.get(request, ("", None))
         result = RunFault(
-            request.kind, request.node, request.at - origin, request.by, request.amount, str(step), planned_s
+            request.kind,
+            request.node,
+            request.at - origin,
+            request.by,
+            request.amount,
+            str(step),
+            planned_s,
+            peer=request.peer,
         )
         if (ran := request.command) is not None:
             problem = ran.problem or ("had no visible effect" if cycle is not None and cycle.problem else "")

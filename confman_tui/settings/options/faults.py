@@ -45,13 +45,21 @@ class FaultOptions:
     pause_cmd: str | None = _command("pause", "command that pauses a node; needs --resume-cmd")
     resume_cmd: str | None = _command("resume", "command that resumes a paused node; also run on exit")
     isolate_cmd: str | None = _command("isolate", "command that cuts a node off from its peers; needs --heal-cmd")
-    heal_cmd: str | None = _command("heal", "command that reconnects an isolated node; also run on exit")
+    partition_cmd: str | None = _option(
+        "--partition-cmd CMD",
+        BENCH_OR_DRILL,
+        "command that cuts the link between a node and one peer: {peer_host}, {peer_port}, {peer_number}, "
+        "{peer_index}, {peer_member} or {peer_name}; needs --heal-cmd, which may use them too",
+        fault_means.partition_command,
+        repr=False,
+    )
+    heal_cmd: str | None = _command("heal", "command that reconnects an isolated or partitioned node; also run on exit")
     faults: str | None = _option(
         "--faults SCHEDULE",
         BENCH_ONLY,
         "fault schedule for each run: 'kill leader @10s for 8s; pause follower @20s for 5s; revive all @30s', @FILE "
-        "or random:N. Faults: kill, stop, pause, isolate and, on the demo cluster, mute, deafen, slow … by TIME, lose "
-        "N% to …. Targets: leader, follower, majority, node:N",
+        "or random:N. Faults: kill, stop, pause, isolate, partition … from … and, on the demo cluster, slow … by TIME "
+        "and (not on etcd) mute, deafen, lose N% to …. Targets: leader, follower, majority, node:N",
         fault_schedule.from_setting,
         flag_only=True,
     )
@@ -71,9 +79,9 @@ class FaultOptions:
         "--fault KIND",
         BENCH_OR_DRILL,
         "fault that a drill injects on the leader: kill, stop (SIGTERM), pause, isolate (demo cluster or "
-        "--isolate-cmd) or, on the demo cluster only, mute (drop outgoing Raft messages), deafen (drop incoming "
-        "ones), slow (by 200ms) or lose (20%); rolling-restart stops and restarts each member in turn, the leader "
-        "last",
+        "--isolate-cmd), partition (from a follower; demo cluster or --partition-cmd) or, on the demo cluster only, "
+        "slow (by 200ms) and, not on etcd, mute (drop outgoing Raft messages), deafen (drop incoming ones) or lose "
+        "(20%); rolling-restart stops and restarts each member in turn, the leader last",
         values.choice([*(kind.value for kind in HURTING), ROLLING_RESTART]),
         FaultKind.KILL.value,
     )
