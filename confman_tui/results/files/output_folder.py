@@ -11,10 +11,9 @@ import os
 import shutil
 import stat
 import tempfile
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from types import TracebackType
 from typing import TextIO
 
 from confman_tui.core.errors import UsageError
@@ -162,50 +161,35 @@ def remove(path: Path) -> None:
         raise ResultsError(f"{path} can't be removed: {os_error_text(error)}") from error
 
 
-class Staging:
-    """A hidden folder inside the results' folder, for writers that can't replace a file themselves (Locust's CSV writer
-    truncates it): complete files are moved from there in one step."""
+def scratch_folder(directory: Path) -> Path:
+    """Return the path of this process's hidden folder, which the next start removes if this process is killed."""
+    return directory / f"{_STAGING}{os.getpid()}"
 
-    def __init__(self, directory: Path) -> None:
-        """Create the folder; raises ResultsError if that fails."""
-        self._directory = directory
-        self.folder = directory / f"{_STAGING}{os.getpid()}"
+
+def publish(files: Mapping[Path, Path]) -> tuple[Path, ...]:
+    """Copy each file to its target, which is always either the old file or the new one, and return the targets.
+    Files that were never written are left out.
+
+    Not a hard link: stock Locust with ``--csv``, or an editor, would write into the file and so change the saved run.
+
+    Raises:
+        ResultsError: a file can't be copied; it and the following ones are missing, and earlier files stay intact.
+    """
+    placed = []
+    for file, target in files.items():
+        copy = partial_of(target)
         try:
-            self.folder.mkdir(parents=True, exist_ok=True)
+            sync_file(file)
+            shutil.copyfile(file, copy)
+            sync_file(copy)
+            keep_rights(target, copy)
+            copy.replace(target)
+            placed.append(target)
+        except FileNotFoundError:
+            continue
         except OSError as error:
-            raise ResultsError(f"{self.folder} can't be made: {os_error_text(error)}") from error
-
-    def prefix(self, tier: str, scenario: str) -> Path:
-        """The prefix of Locust's files while they are written."""
-        return self.folder / f"{tier}-{scenario}"
-
-    def publish(self, files: Iterable[Path]) -> tuple[Path, ...]:
-        """Move complete files to their final names and return these. Files that were never written are left out.
-
-        Raises:
-            ResultsError: a file can't be moved; it and the following ones stay behind, and earlier results stay intact.
-        """
-        final = []
-        for file in files:
-            target = self._directory / file.name
-            try:
-                sync_file(file)
-                file.replace(target)
-            except FileNotFoundError:
-                continue
-            except OSError as error:
-                raise ResultsError(f"{target} can't be written: {os_error_text(error)}") from error
-            final.append(target)
-        return tuple(final)
-
-    def close(self) -> None:
-        """Remove the folder with all unpublished files."""
-        shutil.rmtree(self.folder, ignore_errors=True)
-
-    def __enter__(self) -> Staging:
-        return self
-
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        self.close()
+            raise ResultsError(f"{target} can't be written: {os_error_text(error)}") from error
+        finally:
+            with contextlib.suppress(OSError):
+                copy.unlink()
+    return tuple(placed)

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import shutil
-from collections.abc import Mapping
 from datetime import datetime
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
-from confman_tui.results.files.output_folder import ResultsError, keep_rights, os_error_text, partial_of, sync_file
+from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.results.store.manifest import Manifest, read_manifest, write_manifest
 
 RUNS = "runs"
@@ -22,9 +21,9 @@ _MOST_ALIKE = 10_000
 """Most runs of one scenario that may begin in the same second, including those of other programs."""
 
 
-def id_for(started: float, scenario: str, tier: str) -> str:
+def id_for(started: float, scenario: str, tier: str = "") -> str:
     """A run's id, if it is still free: ``2026-11-24T13.30.09-write-10u-small``, in local time."""
-    return f"{datetime.fromtimestamp(started):%Y-%m-%dT%H.%M.%S}-{scenario}-{tier}"
+    return "-".join(filter(None, (f"{datetime.fromtimestamp(started):%Y-%m-%dT%H.%M.%S}", scenario, tier)))
 
 
 class RunFolder:
@@ -36,7 +35,6 @@ class RunFolder:
         Raises:
             ResultsError: it can't be made.
         """
-        self._output_dir = output_dir
         parent = output_dir / RUNS
         try:
             parent.mkdir(parents=True, exist_ok=True)
@@ -71,30 +69,6 @@ class RunFolder:
         """Whether the user has removed the run in the meantime."""
         return not self.path.exists()
 
-    def publish(self, files: Mapping[Path, str]) -> tuple[Path, ...]:
-        """Copy files of the folder to the output folder, and return their paths there. Files that were never written
-        are left out.
-
-        Args:
-            files: Each with its name in the output folder.
-
-        Raises:
-            ResultsError: a file can't be copied; it and the following ones are missing there, and earlier files stay
-                intact.
-        """
-        placed = []
-        for file, name in files.items():
-            target = self._output_dir / name
-            try:
-                sync_file(file)
-                _place(file, target)
-            except FileNotFoundError:
-                continue
-            except OSError as error:
-                raise ResultsError(f"{target} can't be written: {os_error_text(error)}") from error
-            placed.append(target)
-        return tuple(placed)
-
     def discard(self) -> None:
         """Remove the folder of a run that never began."""
         shutil.rmtree(self.path, ignore_errors=True)
@@ -107,18 +81,3 @@ def _new_folder(parent: Path, wanted: str) -> Path:
             path.mkdir()
             return path
     raise FileExistsError(f"{wanted} and {_MOST_ALIKE:,} more are there already")
-
-
-def _place(file: Path, target: Path) -> None:
-    """Copy the file so that the target is always either the old or the new one.
-
-    Not a hard link: stock Locust with ``--csv``, or an editor, would write into the file and so change the kept run.
-    """
-    copy = partial_of(target)
-    try:
-        shutil.copyfile(file, copy)
-        sync_file(copy)
-        keep_rights(target, copy)
-        copy.replace(target)
-    finally:
-        copy.unlink(missing_ok=True)

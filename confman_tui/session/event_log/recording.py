@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 
 from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.store.run_folder import EVENTS as EVENTS
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import (
@@ -18,7 +19,6 @@ from confman_tui.session.events import (
     WatchModeChanged,
 )
 
-EVENTS = "events.ndjson.gz"
 AFTERMATH_S = 5.0
 """Events are recorded until this long after a run's end, to include an election's recovery and the cluster's return to
 normal."""

@@ -16,7 +16,7 @@ from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import STATE_WORDS
-from confman_tui.core.errors import EXIT_UNWRITTEN, EXIT_WORKERS, ClusterError, UsageError
+from confman_tui.core.errors import EXIT_WORKERS, ClusterError, UsageError
 from confman_tui.faults.confirmation import preview_drill, restart_order, unconfirmed
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_return import NodeReturn
@@ -25,8 +25,6 @@ from confman_tui.faults.report import CHECK as FAULTS
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
-from confman_tui.results.files.drill_files import save_drill
-from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.thresholds.words import count_words
 from confman_tui.results.verdict import BOUND, in_order, of_load
@@ -35,7 +33,7 @@ from confman_tui.session.running.conclusion import conclude
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import LEAST_RATE, DrillPlan, nodes_down
 from confman_tui.session.running.preflight import preflight
-from confman_tui.session.running.runs import announce, new_run, plan_for, settings_here, under_way
+from confman_tui.session.running.runs import announce, new_run, plan_for, under_way
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.session.target.existing_data import refuse_writes
@@ -68,7 +66,6 @@ async def run_drill(session: Session) -> DrillEnded | None:
             f"a drill measures write downtime, but {load.name} only reads; give it an operation that writes"
         )
     session.begin_activity()
-    settings = session.settings
     plan = await _plan(session)
     run = await _prepare(session)
     ended: DrillEnded | None = None
@@ -80,11 +77,7 @@ async def run_drill(session: Session) -> DrillEnded | None:
         with under_way(session, run):
             ended = await _drill_under_load(cluster, plan, session.stop_asked)
         ended = with_load(ended, cluster.result)
-        try:
-            save_drill(ended, settings.output_dir, settings_here(session).tier, session.cluster.summary())
-        except ResultsError as error:
-            session.notice(str(error), Level.ERROR, calls_for=EXIT_UNWRITTEN)
-        session.keeping.end_drill(ended, settings_here(session))
+        run.writer.drill(ended)
         session.drill, session.drill_load = ended, cluster.result
         session.emit(ended)
     session.rest()

@@ -10,9 +10,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from confman_tui.core.errors import EXIT_UNWRITTEN, ClusterError, UsageError
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.files.series_files import save_series
+from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.results.late_phantoms import step_stem
 from confman_tui.results.model import ScenarioResult, Series, SeriesKind, SeriesPoint
 from confman_tui.results.statistics.repeats import runs_of
@@ -75,12 +73,8 @@ class SeriesKeeper:
             return
         short = len(measured.points) < len(measured.wanted)
         ended = replace(measured, stopped_early=short or session.stopping())
-        try:
-            ended = save_series(ended, settings_here(session), session.cluster.summary())
-        except ResultsError as error:
-            session.notice(str(error), Level.ERROR, calls_for=EXIT_UNWRITTEN)
+        ended = session.keeping.end_series(ended, settings_here(session))
         session.series = (*session.series, ended)
-        session.keeping.end_series(ended, settings_here(session))
         session.emit(SeriesEnded(ended))
         session.keeping.series_announced()
 

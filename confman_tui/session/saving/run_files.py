@@ -1,11 +1,13 @@
 """The files of one run while it lasts: its seconds, its latencies, and Locust's.
 
 They are written to the run's own folder, where they stay readable even if the run is killed, and published in the
-output folder when they are complete. If the run has no folder, they are written to the output folder directly.
+output folder when they are complete. A hidden scratch folder stands in if the run has no folder.
 """
 
 from __future__ import annotations
 
+import contextlib
+import shutil
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -14,7 +16,7 @@ from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.states import ClusterView
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.load.saturation import GeneratorSample
-from confman_tui.results.files.output_folder import ResultsError, Staging, path_of
+from confman_tui.results.files.output_folder import ResultsError, path_of, publish, scratch_folder
 from confman_tui.results.files.timeline_csv import TimelineWriter
 from confman_tui.results.store.latency_log import READ_LOG, WRITE_LOG, LatencyLog
 from confman_tui.results.store.run_folder import RunFolder
@@ -46,40 +48,27 @@ class RunFiles:
             started: seconds since the epoch.
             report: called with a sentence if something can't be written; empty if all is well.
         """
-        self._folder = folder
+        name, stem = names
         self._report = report
-        self._tier = settings.tier
-        self._name, self._stem = names
-        self._staging: Staging | None = None
-        self.prefix: Path | None = None
-        """Prefix of Locust's files; None: it writes none."""
+        self._output_dir = settings.output_dir
+        self._is_step = name != stem
+        self._published_timeline = path_of(settings.output_dir, settings.tier, stem, "timeline.csv")
         self._logs: tuple[LatencyLog | None, LatencyLog | None] = (None, None)
-        if folder is not None:
-            self.prefix = folder.path / f"{self._tier}-{self._name}"
-            timeline = path_of(folder.path, self._tier, self._name, "timeline.csv")
-            self._logs = (
-                LatencyLog(folder.path / READ_LOG, started) if plan.write_share < 1 else None,
-                LatencyLog(folder.path / WRITE_LOG, started) if plan.write_share > 0 else None,
-            )
+        self._scratch = scratch_folder(settings.output_dir)
+        directory = self._scratch if folder is None else folder.path
+        if folder is None:
+            with contextlib.suppress(OSError):  # the timeline reports it
+                directory.mkdir(parents=True, exist_ok=True)
         else:
-            if not self._is_step:
-                self.prefix = self._staged(settings.output_dir)
-            timeline = path_of(settings.output_dir, self._tier, self._stem, "timeline.csv")
-        self._timeline = TimelineWriter(timeline, nodes)
+            self._logs = (
+                LatencyLog(directory / READ_LOG, started) if plan.write_share < 1 else None,
+                LatencyLog(directory / WRITE_LOG, started) if plan.write_share > 0 else None,
+            )
+        self.prefix = directory / f"{settings.tier}-{name}"
+        """Prefix of Locust's files."""
+        self._timeline = TimelineWriter(path_of(directory, settings.tier, name, "timeline.csv"), nodes)
         self._timeline_file: Path | None = None
         self._report_troubles()
-
-    @property
-    def _is_step(self) -> bool:
-        return self._name != self._stem
-
-    def _staged(self, directory: Path) -> Path | None:
-        try:
-            self._staging = Staging(directory)
-        except ResultsError as error:
-            self._report(str(error))
-            return None
-        return self._staging.prefix(self._tier, self._name)
 
     def _report_troubles(self) -> None:
         for one in (self._timeline, *self._logs):
@@ -115,25 +104,14 @@ class RunFiles:
     def publish(self, outcome: RunOutcome) -> RunOutcome:
         """Publish the complete files in the output folder; returns the outcome with their names."""
         self._report(outcome.file_error)
-        files: tuple[Path, ...] = ()
+        targets = {} if self._is_step else {file: self._output_dir / file.name for file in outcome.files}
+        if self._timeline_file is not None:
+            targets[self._timeline_file] = self._published_timeline
         try:
-            if self._folder is not None:
-                files = self._folder.publish(self._names_outside(outcome))
-            elif self._staging is not None:
-                files = self._staging.publish(outcome.files)
+            return replace(outcome, files=publish(targets))
         except ResultsError as error:
             self._report(str(error))
-        if self._timeline_file is not None and self._folder is None:
-            files = (*files, self._timeline_file)
-        return replace(outcome, files=files)
+            return replace(outcome, files=())
 
-    def _names_outside(self, outcome: RunOutcome) -> dict[Path, str]:
-        found = {} if self._is_step else {file: file.name for file in outcome.files}
-        if self._timeline_file is not None:
-            found[self._timeline_file] = f"{self._tier}-{self._stem}_timeline.csv"
-        return found
-
-    def remove_staging(self) -> None:
-        """Remove unpublished files."""
-        if self._staging is not None:
-            self._staging.close()
+    def remove_scratch(self) -> None:
+        shutil.rmtree(self._scratch, ignore_errors=True)

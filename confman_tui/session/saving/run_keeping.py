@@ -12,22 +12,18 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Mapping
-from dataclasses import replace
 from typing import Any, Protocol
-
-import msgspec
 
 from confman_tui.cluster.watched import Watched
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_UNWRITTEN
-from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.files.series_files import save_series
 from confman_tui.results.model import DrillEnded, Series, SeriesKind
 from confman_tui.results.store.circumstances import Circumstances, circumstances_here
 from confman_tui.results.store.manifest import Figures, Kind
-from confman_tui.results.store.measured import fields_of, judged, series_figures
-from confman_tui.results.store.run_folder import RUNS, RunFolder, id_for
+from confman_tui.results.store.measured import fields_of
+from confman_tui.results.store.run_folder import RunFolder, id_for
+from confman_tui.results.store.writer import ResultWriter
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.event_log.recording import Recording, StateEvents
 from confman_tui.session.events import Event, Level, Phase, PhaseChanged, ScenarioEnded
@@ -67,6 +63,8 @@ class RunKeeping:
         """The recording of the latest run; None after its end."""
         self._series: Recording | None = None
         """The folder of the series or sweep in progress."""
+        self._series_folders: dict[str, RunFolder] = {}
+        """Those of all series of the session, by id."""
         self._series_group = self._group = ""
         """Id of the first of the repeated runs in progress."""
 
@@ -114,21 +112,8 @@ class RunKeeping:
         if folder is not None and runs > 1 and number == 1:
             self._group = folder.id
             self._update(folder, group=folder.id)
-        run.folder = folder
+        run.writer.folder = folder
         self._run = self._recording(folder)
-
-    def end_drill(self, ended: DrillEnded, settings: Settings) -> None:
-        """Complete the folder of a drill, whose load was the latest run."""
-        if self._run is None:
-            return
-        folder = self._run.folder
-        try:
-            save_drill(ended, folder.path, settings.tier, self._session.cluster_summary())
-        except ResultsError as error:
-            self._complain(error)
-            return
-        figures = msgspec.structs.replace(folder.manifest.figures, **judged(ended))
-        self._update(folder, complete=True, figures=figures)
 
     def _end_run(self) -> None:
         """Note the end of the latest run, even if it failed."""
@@ -155,37 +140,20 @@ class RunKeeping:
             self._series_group = folder.id if folder.manifest.repeat == 1 else self._series_group
             self._update(folder, group=self._series_group)
         self._series = self._recording(folder)
-        return folder.id if folder is not None else ""
+        if folder is None:
+            return ""
+        self._series_folders[folder.id] = folder
+        return folder.id
 
-    def end_series(self, ended: Series, settings: Settings) -> None:
-        """Complete the folder of a series that is over or was stopped."""
-        recording = self._series
-        if recording is None:
-            return
-        at, folder = self._session.clock(), recording.folder
-        if self._save_series(ended, settings):
-            self._update(
-                folder,
-                complete=True,
-                ended=at,
-                duration_s=at - folder.manifest.started,
-                stopped_early=ended.stopped_early,
-                figures=series_figures(ended),
-            )
+    def end_series(self, ended: Series, settings: Settings) -> Series:
+        """Save a series that is over or was stopped; returns it with the names of its files."""
+        at, folder = self._session.clock(), self._series_folders.get(ended.run_id)
+        return self.amend_series(ended, settings, ended=at, duration_s=at - folder.manifest.started if folder else None)
 
-    def amend_series(self, amended: Series, settings: Settings) -> None:
-        """Update the folder of a series after late phantoms were found in one of its steps."""
-        if amended.run_id and (settings.output_dir / RUNS / amended.run_id).exists():
-            self._save_series(amended, settings)
-
-    def _save_series(self, series: Series, settings: Settings) -> bool:
-        directory = settings.output_dir / RUNS / series.run_id
-        try:
-            save_series(replace(series, files=()), settings, self._session.cluster_summary(), directory)
-        except ResultsError as error:
-            self._complain(error)
-            return False
-        return True
+    def amend_series(self, series: Series, settings: Settings, /, **manifest: Any) -> Series:
+        """Save a series again, after late phantoms were found in one of its steps."""
+        folder = self._series_folders.get(series.run_id)
+        return ResultWriter(settings, self._session.cluster_summary, self._complain, folder).series(series, **manifest)
 
     def series_announced(self) -> None:
         """Finish the recording after the series' end was reported."""
@@ -205,7 +173,7 @@ class RunKeeping:
     def begin_watch(self, settings: Settings) -> None:
         """Create the folder of a watch."""
         at = self._session.clock()
-        more = {"id": id_for(at, WATCH, "").removesuffix("-"), "tier": "", "payload_bytes": None}
+        more = {"id": id_for(at, WATCH), "tier": "", "payload_bytes": None}
         self._series = self._recording(self._new_folder("watch", WATCH, settings, more), sparse=True)
 
     def end_watch(self, watched: Watched, verdict: Verdict) -> None:

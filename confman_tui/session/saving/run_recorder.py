@@ -26,9 +26,6 @@ from confman_tui.load.generator_use import UseTotals
 from confman_tui.load.run_model import Cause, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.saturation import BoundRule, GeneratorSample
 from confman_tui.results.account import Account
-from confman_tui.results.files.election_files import write_lost
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.files.summary import save_result
 from confman_tui.results.files.timeline_csv import (
     bound_mark,
     election_mark,
@@ -37,8 +34,8 @@ from confman_tui.results.files.timeline_csv import (
     window_mark,
 )
 from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
-from confman_tui.results.store.measured import measured
 from confman_tui.results.store.run_folder import RunFolder
+from confman_tui.results.store.writer import ResultWriter
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.session.events import (
     ElectionMeasured,
@@ -59,7 +56,7 @@ from confman_tui.session.saving.run_files import RunFiles
 from confman_tui.session.target.connection import Connection
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule, written
-from confman_tui.settings.scenarios import DRILL_NAME, Target, ran_as
+from confman_tui.settings.scenarios import Target, ran_as
 from confman_tui.settings.values import MAX_RATE, MIN_RATE
 from confman_tui.workloads.data.space import Space
 
@@ -75,8 +72,6 @@ class ScenarioRun:
 
     outcome: RunOutcome | None = None
     """Set by the caller within `recording` when the engine's run has ended."""
-    folder: RunFolder | None = None
-    """The run's own folder; None if it could not be created."""
     own: ScenarioResult | None = None
     """The result of this run alone (not of its repeats), once it is saved."""
     is_step: bool
@@ -116,9 +111,7 @@ class ScenarioRun:
             cluster: the cluster on which it runs.
             emit: takes the events.
             clock: the clock for their times.
-            stem: for a step of a series, the name of its files in the output folder. A step writes only its timeline
-                and its lost writes there, because the series' files have the rest, and files of an ordinary run of the
-                scenario must stay. The run's own folder has all files.
+            stem: for a step of a series, the name of its files in the output folder.
             thresholds: the run's thresholds.
             schedule: the run's fault schedule.
             space: what was left of the cluster's quota before it.
@@ -136,6 +129,7 @@ class ScenarioRun:
         self.faults = RunFaults(cluster.incidents.injector, schedule)
         self.streams = StreamMonitor(plan, cluster.monitor, cluster.client, emit, clock)
         self.settings = settings
+        self.writer = ResultWriter(settings, cluster.summary, self.report_unwritten)
         self._engine = engine
         self._cluster = cluster
         self._monitor = cluster.monitor
@@ -156,6 +150,11 @@ class ScenarioRun:
         self._rates: list[tuple[float, float]] = []
         self._files: RunFiles | None = None
         self._thresholds = ThresholdWatch(thresholds, plan.scenario, engine, cluster.monitor, emit, clock)
+
+    @property
+    def folder(self) -> RunFolder | None:
+        """The run's own folder; None if it could not be created."""
+        return self.writer.folder
 
     # -- events during the run
 
@@ -301,7 +300,7 @@ class ScenarioRun:
             if self.outcome is not None:
                 self.outcome = files.publish(self.outcome)
         finally:
-            files.remove_staging()
+            files.remove_scratch()
 
     def result(
         self,
@@ -385,16 +384,11 @@ class ScenarioRun:
             again: the files were already written, and the result has changed.
         """
         result = replace(result, run_id=self.folder.id if self.folder is not None else "")
-        try:
-            if self.is_step:
-                lost = write_lost(self.settings.output_dir, result.tier, self.stem, result.verification)
-                result = replace(result, files=(*result.files, *([str(lost)] if lost is not None else [])))
-            else:
-                result = save_result(result, self.settings, self._cluster.summary())
-        except ResultsError as error:
-            self.report_unwritten(str(error))
-        result = self._with_troubles(result)
-        self.keep(result if own is None else self._with_troubles(replace(own, run_id=result.run_id)))
+        self.keep(replace(own or result, run_id=result.run_id))
+        reported = len(self._reported)
+        result = self._with_troubles(self.writer.publish_scenario(result, self.stem if self.is_step else ""))
+        if self.own is not None and len(self._reported) > reported:
+            self.keep(self.own)  # its verdict must say that files are missing
         invalid = self.outcome.invalid if self.outcome is not None else ""
         if invalid and not again:
             text = f"{self.plan.scenario}: the results are invalid: {invalid}"
@@ -407,17 +401,9 @@ class ScenarioRun:
         return replace(result, troubles=tuple(dict.fromkeys((*result.troubles, *unwritten))))
 
     def keep(self, own: ScenarioResult) -> None:
-        """Complete the run's own folder."""
-        self.own = own
-        if self.folder is None or (self.folder.manifest.complete and self.folder.removed):
-            return
-        try:
-            files = tuple(str(path) for path in sorted(self.folder.path.glob("[!.]*")))
-            save_result(replace(own, files=files), self.settings, self._cluster.summary(), self.folder.path)
-            # a drill's run is complete when its rounds are written
-            self.folder.update(**measured(own), complete=self.name != DRILL_NAME or self.folder.manifest.complete)
-        except ResultsError as error:
-            self.report_unwritten(str(error))
+        """Save the result of this run alone to its folder."""
+        self.own = self._with_troubles(own)
+        self.writer.save_scenario(self.own)
 
 
 def _note(outcome: RunOutcome, aborted: str) -> str:

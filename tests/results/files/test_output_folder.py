@@ -16,7 +16,6 @@ import pytest
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.files.output_folder import (
     ResultsError,
-    Staging,
     check_writable,
     os_error_text,
     path_of,
@@ -152,8 +151,8 @@ def test_a_kill_while_writing_keeps_the_earlier_file_and_the_next_start_sweeps(t
     path = _write(tmp_path / "small-write-1u_summary.json", "earlier")
     code = (
         "import os, signal, sys; from pathlib import Path\n"
-        "from confman_tui.results.files.output_folder import Staging, replacing\n"
-        "Staging(Path(sys.argv[1]).parent)\n"
+        "from confman_tui.results.files.output_folder import replacing, scratch_folder\n"
+        "scratch_folder(Path(sys.argv[1]).parent).mkdir()\n"
         "with replacing(Path(sys.argv[1])) as stream:\n"
         "    stream.write('half'); stream.flush(); os.kill(os.getpid(), signal.SIGKILL)"
     )
@@ -197,29 +196,6 @@ def test_a_reader_of_the_earlier_file_never_sees_half_of_both(tmp_path):
         _write(path, "new")
         assert reading.read() == "earlier"
     assert path.read_text() == "new"
-
-
-def test_staged_files_appear_when_they_are_complete(tmp_path):
-    final = path_of(tmp_path, "small", "write-1u", "stats.csv")
-    final.write_text("earlier")
-    with Staging(tmp_path) as staging:
-        prefix = staging.prefix("small", "write-1u")
-        staged = prefix.with_name(prefix.name + "_stats.csv")
-        staged.write_text("new")
-        assert final.read_text() == "earlier"
-        missing = prefix.with_name(prefix.name + "_exceptions.csv")
-        assert staging.publish([staged, missing]) == (final,)
-        assert final.read_text() == "new"
-    assert [entry.name for entry in tmp_path.iterdir()] == [final.name]
-
-
-def test_a_file_that_cannot_be_published_is_reported(tmp_path):
-    with Staging(tmp_path) as staging:
-        staged = staging.folder / "small-a_stats.csv"
-        staged.write_text("new")
-        (tmp_path / staged.name).mkdir()
-        with pytest.raises(ResultsError, match=r"small-a_stats.csv can't be written: is a directory"):
-            staging.publish([staged])
 
 
 def test_a_missing_file_is_removed_already(tmp_path):

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.results.contents import results_only
-from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.files.output_folder import ResultsError, publish
 from confman_tui.results.files.summary import save_result
 from confman_tui.results.store.manifest import read_manifest
 from confman_tui.results.store.run_folder import RUNS, RunFolder
@@ -45,7 +45,7 @@ def test_files_get_a_place_in_the_output_folder_and_stay(tmp_path):
     (tmp_path / "small-write-10u_stats.csv").write_text("earlier")
     stats, never = folder.path / "small-write-10u_stats.csv", folder.path / "never.csv"
     stats.write_text("new")
-    placed = folder.publish({stats: stats.name, never: never.name})
+    placed = publish({stats: tmp_path / stats.name, never: tmp_path / never.name})
     assert placed == (tmp_path / stats.name,)
     assert (tmp_path / stats.name).read_text() == stats.read_text() == "new"
     # as stock Locust does with --csv into the same folder
@@ -61,7 +61,7 @@ def test_a_file_that_can_not_be_placed_is_reported_and_the_earlier_one_stays_who
     stats.write_text("new")
     (tmp_path / "a.csv").mkdir()
     with pytest.raises(ResultsError, match=r"a.csv can't be written: is a directory"):
-        folder.publish({stats: stats.name})
+        publish({stats: tmp_path / stats.name})
     assert stats.read_text() == "new"
     assert sorted(path.name for path in tmp_path.iterdir()) == ["a.csv", RUNS]
 

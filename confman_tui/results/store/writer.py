@@ -1,0 +1,86 @@
+"""Saves results to a run's folder, and then publishes them in the output folder as the latest of their kind."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from typing import Any
+
+import msgspec
+
+from confman_tui.results.files.drill_files import save_drill
+from confman_tui.results.files.election_files import write_lost
+from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.files.series_files import save_series
+from confman_tui.results.files.summary import save_result
+from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.store.measured import judged, measured, series_figures
+from confman_tui.results.store.run_folder import RunFolder
+from confman_tui.settings import Settings
+
+
+@dataclass(slots=True)
+class ResultWriter:
+    """Writes the results of one run or series, again if they change. An error in one folder does not stop the other."""
+
+    settings: Settings
+    cluster: Callable[[], Mapping[str, Any]]
+    """Returns the cluster's present state for the JSON files."""
+    report: Callable[[str], None]
+    """Called with a sentence for each file that can't be written."""
+    folder: RunFolder | None = None
+    """None if it could not be created: results are then only published."""
+
+    def save_scenario(self, result: ScenarioResult) -> None:
+        """Save the result of one run, without its repeats. A drill is only complete with its rounds."""
+        if folder := self._present_folder():
+            with self._reporting():
+                files = tuple(map(str, sorted(folder.path.glob("[!.]*"))))
+                save_result(replace(result, files=files), self.settings, self.cluster(), folder.path)
+                folder.update(**measured(result), complete=folder.manifest.complete or folder.manifest.kind != "drill")
+
+    def publish_scenario(self, result: ScenarioResult, step: str = "") -> ScenarioResult:
+        """Publish a result with its repeats, and return it with the files' names.
+
+        ``step``: the stem of the files of a series' step. Only its lost writes are published, since the series' files
+        have the rest, and those of an ordinary run of the scenario must stay.
+        """
+        with self._reporting():
+            if not step:
+                return save_result(result, self.settings, self.cluster())
+            if lost := write_lost(self.settings.output_dir, result.tier, step, result.verification):
+                return replace(result, files=(*result.files, str(lost)))
+        return result
+
+    def drill(self, ended: DrillEnded) -> None:
+        """Save and publish the rounds and verdict of a drill."""
+        if folder := self._present_folder():
+            with self._reporting():
+                save_drill(ended, folder.path, self.settings.tier, self.cluster())
+                folder.update(complete=True, figures=msgspec.structs.replace(folder.manifest.figures, **judged(ended)))
+        with self._reporting():
+            save_drill(ended, self.settings.output_dir, self.settings.tier, self.cluster())
+
+    def series(self, series: Series, **manifest: Any) -> Series:
+        """Save and publish a series, and return it with the files' names. ``manifest``: further fields to change."""
+        if folder := self._present_folder():
+            with self._reporting():
+                save_series(replace(series, files=()), self.settings, self.cluster(), folder.path)
+                figures = series_figures(series)
+                folder.update(complete=True, stopped_early=series.stopped_early, figures=figures, **manifest)
+        with self._reporting():
+            return save_series(series, self.settings, self.cluster())
+        return series
+
+    def _present_folder(self) -> RunFolder | None:
+        """Return the folder, unless the user has removed the finished run."""
+        folder = self.folder
+        return None if folder is None or (folder.manifest.complete and folder.removed) else folder
+
+    @contextmanager
+    def _reporting(self) -> Iterator[None]:
+        try:
+            yield
+        except ResultsError as error:
+            self.report(str(error))

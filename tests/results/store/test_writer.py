@@ -1,0 +1,49 @@
+"""Results reach the run's folder and the output folder, each even if the other can't be written."""
+
+import shutil
+
+from confman_tui.history.write_verdict import Breach, BrokenKey
+from confman_tui.results.late_phantoms import series_with_late, step_stem
+from confman_tui.results.store.run_folder import RunFolder
+from confman_tui.results.store.run_store import RunStore
+from confman_tui.results.store.writer import ResultWriter
+from tests.support import result_samples
+from tests.support.kept_runs import manifest
+
+
+def writer_for(tmp_path, errors, kind="sweep"):
+    folder = RunFolder(tmp_path, manifest(0, kind=kind))
+    return ResultWriter(result_samples.settings_for(tmp_path), lambda: result_samples.CLUSTER, errors.append, folder)
+
+
+def test_a_late_phantom_in_a_step_fails_the_series_in_the_run_history(tmp_path):
+    errors, series = [], result_samples.sweep()
+    writer = writer_for(tmp_path, errors)
+    writer.series(series)
+    assert RunStore(tmp_path).find("latest").manifest.figures.state == "passed"
+    point = series.points[0]
+    stem = step_stem(series.kind, point.results[0].of_scenario, point.value)
+    writer.series(series_with_late(series, stem, [BrokenKey("space/key", Breach.PHANTOM)]))
+    assert RunStore(tmp_path).find("latest").manifest.figures.state == "failed"
+    assert errors == []
+
+
+def test_the_run_is_saved_if_it_can_not_be_published(tmp_path):
+    errors = []
+    (tmp_path / "small-sweep.csv").mkdir()
+    assert writer_for(tmp_path, errors).series(result_samples.sweep()).files == ()
+    assert len(errors) == 1
+    assert "small-sweep.csv can't be written" in errors[0]
+    assert RunStore(tmp_path).find("latest").series().points
+
+
+def test_a_run_that_the_user_removed_is_only_published_again(tmp_path):
+    errors = []
+    writer = writer_for(tmp_path, errors)
+    writer.series(result_samples.sweep())
+    shutil.rmtree(writer.folder.path)
+    (tmp_path / "small-sweep.json").unlink()
+    writer.series(result_samples.sweep())
+    assert (tmp_path / "small-sweep.json").exists()
+    assert errors == []
+    assert RunStore(tmp_path).runs() == ()
