@@ -33,6 +33,8 @@ class HistoryRecorder:
         """Called on the load's thread when a request failed or is late, at most some twenty times a second."""
         self.slow: deque[SlowWrite] = deque(maxlen=_SLOW_KEPT)
         """The load's latest writes that took longer than `STUCK_S`."""
+        self.on_writes: Callable[[list[Operation]], None] = lambda writes: None
+        """Gets all writes, whatever their outcome, on any thread."""
         self._times = times
         self._log = OperationLog()
         self._queue: deque[Operation] = deque()
@@ -69,7 +71,9 @@ class HistoryRecorder:
             try:
                 take, probe = self._queue.popleft, Kind.PROBE
                 operations = [take() for _ in range(len(self._queue))]
-                self._measure([one for one in operations if one.kind in WRITES])
+                writes = [one for one in operations if one.kind in WRITES]
+                self.on_writes(writes)
+                self._measure(writes)
                 self._log.extend([one for one in operations if one.kind is not probe])
             finally:
                 self._lock.release()

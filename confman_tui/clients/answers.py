@@ -56,6 +56,8 @@ def error_of(answer: Answer, name: str, system: System) -> ClusterError:
     kind, words = _ERRORS[meaning]
     if meaning in (Meaning.BUSY, Meaning.REJECTED):
         words = text or words
+    elif text and system.facts.is_plugin:
+        words = text
     return kind(f"{answer.status} from {name}: {system.facts.explain(answer.outcome) or words}")
 
 

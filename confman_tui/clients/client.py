@@ -11,7 +11,7 @@ import ssl
 from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager, contextmanager, suppress
 from dataclasses import replace
-from typing import Final, TypeVar
+from typing import Any, Final, TypeVar
 
 import httpx
 
@@ -35,6 +35,7 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.plugin import Response, Steps
 from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, namespaces_of, owner_namespace, workload_namespaces
 from confman_tui.settings.values import MAX_PAYLOAD
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
@@ -51,10 +52,16 @@ from confman_tui.systems.interface import (
     System,
 )
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
+from confman_tui.systems.plugin_system import PluginSystem, failure_text, member_list, request_of
 from confman_tui.systems.replicas import ForwardsReads
 from confman_tui.systems.vitals import Vitals
 
-_CLAIMS: Final = tuple(map(owner_namespace, TIERS))
+CLAIM_NAMESPACES: Final = tuple(map(owner_namespace, TIERS))
+OUR_NAMESPACES: Final = (
+    *(name for tier in TIERS.values() for name in (*namespaces_of(tier), *workload_namespaces(tier.name))),
+    *CLAIM_NAMESPACES,
+    *SHARED_NAMESPACES,
+)
 _OUTCOMES: Final = {
     PollKind.REFUSED: WriteOutcome.REFUSED,
     PollKind.UNTRUSTED: WriteOutcome.REFUSED,  # TLS fails before any request is sent
@@ -70,6 +77,9 @@ class ConfmanClient:
 
     It belongs to the event loop that first uses it.
     """
+
+    key_by_key = False
+    """Whether the keys of a namespace must be read and deleted one by one."""
 
     def __init__(
         self,
@@ -146,12 +156,7 @@ class ConfmanClient:
 
     async def list_namespaces(self, node: str) -> list[Namespace]:
         """All namespaces of the cluster; those of this program that have entries, where the system has none."""
-        ours = (
-            *(name for tier in TIERS.values() for name in (*namespaces_of(tier), *workload_namespaces(tier.name))),
-            *_CLAIMS,
-            *SHARED_NAMESPACES,
-        )
-        return await self._kept(node, self.system.namespaces(ours))
+        return await self._kept(node, self.system.namespaces(OUR_NAMESPACES))
 
     async def put_namespace(
         self, node: str, namespace: str, description: str | None = None, owner: str | None = None
@@ -266,7 +271,9 @@ class ConfmanClient:
             beginning: count only those in namespaces whose name begins so.
         """
         count = 0
-        async with aclosing(self._each(node, self.system.count(beginning, _CLAIMS), bounds.LIST_BYTES)) as numbers:
+        async with aclosing(
+            self._each(node, self.system.count(beginning, CLAIM_NAMESPACES), bounds.LIST_BYTES)
+        ) as numbers:
             async for number in numbers:
                 count += number
         return count
@@ -279,8 +286,11 @@ class ConfmanClient:
             RejectedError: it is this system, but wants a user first, or has impossible values.
         """
         try:
-            answer = await self._exchange.send(node, self.system.status_request, bounds.HEALTH_BYTES)
-            return self.system.status(answer.status, answer.body)
+            reader = self.system.status_reader() if self.system.facts.is_plugin else self.system
+            while True:
+                answer = await self._exchange.send(node, reader.status_request, bounds.HEALTH_BYTES)
+                if (status := reader.status(answer.status, answer.body)) is not None:
+                    return status
         except StatusError as error:
             if error.foreign and answer.status in GATEWAY:
                 raise UnreachableError(f"{self._short.get(node, node)} {error}", PollKind.RESET) from None
@@ -295,6 +305,8 @@ class ConfmanClient:
         """The cluster's members according to one node; None if the system does not list them."""
         if not isinstance(self.system, ListsMembers):
             return None
+        if isinstance(system := self.system, PluginSystem):
+            return await self.run_steps(node, system.plugin.members, lambda found: member_list(found, len(self.nodes)))
         answer = await self.invoke(node, self.system.members_request, bounds.HEALTH_BYTES)
         if answer.outcome.meaning is Meaning.FORBIDDEN:
             raise KeyReadOnlyError(f"{answer.outcome.text}: it needs {self.system.members_permission}")
@@ -347,10 +359,10 @@ class ConfmanClient:
             return WriteAttempt(_OUTCOMES.get(kind, WriteOutcome.UNKNOWN), detail, node, None)
         except Exception as error:
             return WriteAttempt(WriteOutcome.UNKNOWN, plain(str(error)) or type(error).__name__, node, None)
-        if answer.status == 200:
+        if answer.outcome.meaning is Meaning.DONE:
             done = is_done(answer.body)
             outcome, detail = (WriteOutcome.ACKNOWLEDGED, "") if done else (WriteOutcome.UNKNOWN, "another answer")
-            return WriteAttempt(outcome, detail, answer.node, 200, answer.redirected)
+            return WriteAttempt(outcome, detail, answer.node, answer.status, answer.redirected)
         outcome = WriteOutcome.REFUSED if answer.outcome.not_done else WriteOutcome.UNKNOWN
         detail = f"{answer.status} {answer.outcome.text}".strip()
         return WriteAttempt(outcome, detail, answer.node, answer.status, answer.redirected)
@@ -365,6 +377,24 @@ class ConfmanClient:
             return await self._exchange.send(node, request, limit, bulk=bulk)
         except (httpx.HTTPError, TimeoutError) as error:
             raise self._unreachable(node, error) from None
+
+    async def run_steps(
+        self, node: str, start: Callable[[], Steps[Any]], convert: Callable[[Any], _T], limit: int = bounds.HEALTH_BYTES
+    ) -> _T:
+        """Send the requests that a plug-in's method yields, and convert its result. A failed request raises."""
+        try:
+            steps = start()
+            request = next(steps)
+            while True:
+                answer = await self._ask(node, request_of(request), missing_ok=True, limit=limit)
+                request = steps.send(Response(answer.status, answer.body))
+        except StopIteration as end:
+            with _naming_in_errors(node, self.system):
+                return convert(end.value)
+        except ClusterError:
+            raise
+        except Exception as error:
+            raise RejectedError(f"{self.system.facts.title}: {failure_text(error)}") from None
 
     async def follow(self, node: str, request: Request, limit: int = bounds.KEPT_LIST_BYTES) -> AsyncGenerator[bytes]:
         """The messages of a streaming call, a line each, until the node ends it. See `Exchange.follow`."""

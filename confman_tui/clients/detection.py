@@ -37,7 +37,7 @@ async def find_system(
     foreign: dict[str, list[str]] = {}
     systems = tuple(among)
     for system in systems:
-        asked, access = system.status_request, Access(system.facts.name)
+        asked, access = system.status_request, Access(SYSTEMS.reference_to(system))
         async with ConfmanClient("", nodes=nodes, tls=tls, timeout_s=WITHIN_S, light=True, access=access) as client:
             asking = [asyncio.create_task(_version(client, node)) for node in nodes]
             try:

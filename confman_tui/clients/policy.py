@@ -100,8 +100,8 @@ class Credentials:
     def finish_login(self, status: int, body: bytes) -> Refusal | None:
         """Take the token from the response to a login, or return why there is none."""
         assert self.account is not None
-        if status != 200:
-            return self.back_off(status, body, self.system.outcome(status, body))
+        if (outcome := self.system.outcome(status, body)).meaning is not Meaning.DONE:
+            return self.back_off(status, body, outcome)
         try:
             self.account = replace(self.account, token=self.system.token(body))
         except ValueError:
@@ -126,7 +126,7 @@ class Credentials:
 
 
 class Call:
-    """Decides the steps of one request. A 200 always finishes it."""
+    """Decides the steps of one request."""
 
     __slots__ = ("_credentials", "_logged_in", "_target_of", "node", "redirected")
 
@@ -141,9 +141,8 @@ class Call:
 
     def step(self, sent: Mapping[str, str], status: int, location: str, body: bytes) -> Step:
         """What follows this response to the request, which was ``sent`` with these `Credentials.headers`."""
-        if status in OTHERS:
-            return Step.REDIRECTED_AWAY
-        if status in FOLLOWED:
+        # Some stores name their leader with a 301 or 302. The request is repeated there unchanged.
+        if status in FOLLOWED or (status in (301, 302) and self._credentials.system.facts.is_plugin):
             target = self._target_of(location, self.node)
             if self.redirected or target == self.node:
                 return Step.REDIRECTED_AGAIN
@@ -151,6 +150,8 @@ class Call:
                 return Step.REDIRECTED_AWAY
             self.node, self.redirected = target, True
             return Step.FOLLOW
+        if status in OTHERS:
+            return Step.REDIRECTED_AWAY
         credentials = self._credentials
         outcome = credentials.system.outcome(status, body)
         if not credentials.needs_login(sent, outcome.meaning):

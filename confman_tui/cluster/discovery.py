@@ -131,7 +131,7 @@ def _combine(reports: Sequence[_Report]) -> Membership:
 
 def _freshness(report: _Report) -> tuple[int, ...]:
     status = report.status
-    return (report.listed is not None, status.ready, status.term, status.leads) if status else ()
+    return (report.listed is not None, status.ready, status.term or 0, status.leads) if status else ()
 
 
 def _refuse_mixed(reports: Sequence[_Report]) -> None:

@@ -82,6 +82,7 @@ def parse_answer(
         role=role,
         leader=leader,
         term=None if said.proxy else said.term,
+        detail=said.detail,
         own_name=said.member,
         vitals=said.vitals,
         identity=said.identity,
@@ -140,13 +141,13 @@ class _NodePoller:
 
     def _ask_with(self, identity: Mapping[str, str]) -> None:
         self._identity = identity
-        self._requests: dict[str, httpx.Request] = {}
+        self._requests: dict[tuple[str, bytes | None], httpx.Request] = {}
 
     async def _ask(self, asked: Request) -> tuple[int, bytes]:
-        if (request := self._requests.get(asked.path)) is None:
+        if (request := self._requests.get(asked[1:3])) is None:
             headers = {**self._identity, **asked.headers, "Connection": "keep-alive"}
             request = httpx.Request(asked.method, self._node + asked.path, content=asked.body, headers=headers)
-            self._requests[asked.path] = request
+            self._requests[asked[1:3]] = request
         limit_s, began = self._deadline_s * (1 + HANDSHAKES * (self._far and not self._kept)), self._clock()
         try:
             async with asyncio.timeout(limit_s):

@@ -92,6 +92,10 @@ class _Increment(Mutation):
         return True
 
     def expects(self, outcome: Outcome, body: bytes) -> bool:
+        if outcome.meaning is Meaning.CONFLICT:
+            self._learn(None)
+            self.outcome = WriteOutcome.CONFLICT
+            return True
         return self.is_in(body) and self.outcome is WriteOutcome.CONFLICT
 
 

@@ -38,6 +38,7 @@ from confman_tui.load.targets import ROUTES, TargetBoard, Targets
 from confman_tui.settings.scenarios import Reads, Routing, Target
 from confman_tui.settings.values import MAX_PAYLOAD, shown
 from confman_tui.settings.workload import Workload
+from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import GRPC
 from confman_tui.workloads.data.key_registry import read_registry
 
@@ -92,7 +93,8 @@ class RunContext:
         self.call_makers = call_makers(plan, self.reads, self.writes)
         self.next_call = mixed(self.call_makers, plan.workload.mix)
         unknown = MAX_PAYLOAD if plan.keys and plan.write_share < 1 else 0
-        self.most_bytes = entry_bytes(max(plan.payload_bytes, plan.seeded_bytes or unknown))
+        growth = 2 if SYSTEMS[plan.access.system].facts.is_plugin else 1  # room for base64 or hex
+        self.most_bytes = entry_bytes(growth * max(plan.payload_bytes, plan.seeded_bytes or unknown))
         """Of an answer's body."""
         if plan.key_space is not None:
             # base64 adds a third to each value

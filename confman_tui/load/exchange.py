@@ -20,7 +20,7 @@ from confman_tui.load.http_client import Answer
 from confman_tui.load.response import Response
 from confman_tui.load.routing import NO_RESPONSE
 from confman_tui.load.run_model import Cause
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import Meaning, Request
 
 
 class Redirect(NamedTuple):
@@ -52,6 +52,7 @@ class Exchange:
         self._shared = shared
         self._credentials = shared.credentials
         self._timeout_s = options.timeout_s
+        self._trusts_200 = not shared.credentials.system.facts.is_plugin
         self._accepts = accepts
         self._client = client or shared.make_client(options)
         self.close = self._client.close
@@ -88,7 +89,7 @@ class Exchange:
             status, body = answer.status_code, answer.content
             if answer.fields.get(b"content-encoding") not in (None, b"", b"identity"):
                 return RequestFailure(Cause.WRONG_ANSWER, "compressed, which was not asked for")
-            if status == 200:
+            if status == 200 and self._trusts_200:
                 return None if (self._accepts or asked.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
             call = call or Call(self.node, credentials, shared.target_of)
             location = answer.header(b"location")
@@ -106,6 +107,8 @@ class Exchange:
                     return causes.of_redirect(status, location)
                 case Step.FINISH:
                     outcome = credentials.system.outcome(status, body)
+                    if outcome.meaning is Meaning.DONE and not self._trusts_200:
+                        return None if (self._accepts or asked.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
                     if (expects := getattr(asked, "expects", None)) and expects(outcome, body):
                         return None
                     return causes.of_outcome(status, outcome, shared.short_name(self.node))

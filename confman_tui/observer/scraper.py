@@ -91,6 +91,8 @@ class _NodeScraper:
 
     async def _ask(self) -> bytes:
         """The body of its answer. Raises _NoMetricsError, TimeoutError, httpx.HTTPError."""
+        if not self._metrics.path:
+            raise _NoMetricsError("has no metrics that this program reads", "")
         request = httpx.Request("GET", self.node + self._metrics.path, headers=self._headers)
         # A bare transport follows no redirects, and the key goes only to a node that asks for it.
         response = await self._transport.handle_async_request(request)

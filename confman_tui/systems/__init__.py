@@ -1,9 +1,8 @@
 """The Raft systems that this program knows, one module for each.
 
-A module is all that a system needs; `confman_tui.systems.interface` says what it must have.
+A system is either a `confman_tui.plugin.Plugin`, or implements all of `confman_tui.systems.interface.System`.
 """
 
-from collections.abc import Mapping
 from typing import Final
 
 from confman_tui.systems.cas import Swaps
@@ -11,11 +10,13 @@ from confman_tui.systems.confman import Confman
 from confman_tui.systems.consul import Consul
 from confman_tui.systems.etcd import Etcd
 from confman_tui.systems.interface import Access, System
+from confman_tui.systems.registry import Systems, from_plugin
+from confman_tui.systems.vault import Vault
 
 CONFMAN: Final[System] = Confman()
 ETCD: Final[System] = Etcd()
-SYSTEMS: Final[Mapping[str, System]] = {system.facts.name: system for system in (CONFMAN, ETCD, Consul())}
-"""By the names that ``--system`` takes; Confman is the default."""
+SYSTEMS: Final = Systems(CONFMAN, ETCD, Consul(), from_plugin("vault", Vault, {}))
+"""By `Access.system`; Confman is the default."""
 CONFMANS_ACCESS: Final = Access()
 
 
@@ -23,4 +24,4 @@ def supports(system: System, operation: str) -> bool:
     """Whether a workload may send this operation to a system."""
     if operation == "cas":
         return isinstance(system, Swaps)
-    return operation in ("get", "put", "overwrite", "delete", "list")
+    return operation in ("get", "put", "overwrite", "delete") or (operation == "list" and not system.facts.is_plugin)

@@ -29,6 +29,8 @@ class Meaning(StrEnum):
     """It was carried out, if the answer's body is what was asked for (`Read.is_in`, `Writer.is_done`)."""
     MISSING = "missing"
     """There is no such entry or namespace."""
+    CONFLICT = "conflict"
+    """A compare-and-swap found another revision."""
     ELSEWHERE = "elsewhere"
     """Another node takes this request: the one that ``Location`` names."""
     NO_LEADER = "no_leader"
@@ -113,7 +115,7 @@ class Access:
     """How a cluster is asked, besides its addresses and the API key. Can be sent to other processes."""
 
     system: str = "confman"
-    """`Facts.name` of what the nodes are."""
+    """What the nodes are: a reference of `confman_tui.systems.registry`."""
     account: Account | None = None
     """Gets tokens, where the system has them."""
     consistency: str = ""
@@ -128,7 +130,7 @@ class Status:
     leads: bool
     ready: bool
     """Whether it knows a leader. (Writes may fail all the same.)"""
-    term: int
+    term: int | None
     leader: str | None
     """The leader, as nodes name each other: by base URL or by member ID."""
     member: str | None = None
@@ -145,6 +147,8 @@ class Status:
     """Connections that it accepts from one address; 0: any number; None: it does not say."""
     vitals: Vitals | None = field(default=None, compare=False)
     """None if the system has none, or this status is remembered from an earlier response."""
+    detail: str = ""
+    """Why it is not ready, if it says so."""
 
 
 class StatusError(ValueError):
@@ -267,6 +271,8 @@ class Facts:
     limits: HealthLimits = field(default_factory=HealthLimits)
     transfers_leadership: bool = False
     """Whether a leader can hand over to a follower, on request or when it shuts down."""
+    is_plugin: bool = False
+    """Whether it is a `confman_tui.plugin.Plugin`, for which not even a 200 is assumed to be a success."""
 
 
 class Series(NamedTuple):
@@ -287,6 +293,7 @@ class Metrics:
     """A node's own metrics."""
 
     path: str
+    """Empty if the system has none."""
     series: Mapping[str, Sequence[Series]]
     """By field of `confman_tui.clients.metrics.totals.NodeTotals`: what is summed there."""
     space: tuple[Series, Series] | None = None

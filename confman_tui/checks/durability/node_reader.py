@@ -82,6 +82,7 @@ class NodeReader:
         stopped."""
         entries, seen = work.entries, work.seen.setdefault(node, {})
         bulk = entries * self._payload <= LISTING_BYTES and self._payload < BLOB_BYTES
+        bulk = bulk and not getattr(self._client, "key_by_key", False)
         try:
             if bulk and len(keys) * LISTED_PER_READ >= entries:
                 absent = await self._try(node, lambda: self._list(work, node, keys, seen))

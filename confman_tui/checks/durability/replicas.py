@@ -25,6 +25,7 @@ class ReplicaReader:
 
     def __init__(self, client: ConfmanClient) -> None:
         self._client = client
+        self.key_by_key = client.key_by_key
         self._local: set[str] = set()
 
     async def catch_up(self, nodes: Sequence[str], wait_s: float, stop: asyncio.Event) -> tuple[UnreadNode, ...]:

@@ -56,6 +56,7 @@ def run_worker(settings: Settings) -> int:
                 api_key=settings.api_key,
                 account=Account.of(settings.user, settings.password),
                 tls=TlsOptions.of(settings),
+                system=settings.system,
             ),
             _say,
         )

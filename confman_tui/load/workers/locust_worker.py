@@ -41,6 +41,7 @@ from confman_tui.load.workers.trust import untrusted
 from confman_tui.load.workers.worker_run import WorkerRun
 from confman_tui.settings import worker_token
 from confman_tui.settings.values import host_port
+from confman_tui.systems.registry import is_file
 
 MASTER_SILENT_S = 3.0
 """Locust's master answers a heartbeat every second; after this long without an answer, it is considered gone."""
@@ -199,7 +200,15 @@ class LocustWorker(WorkerRunner):
             self.run.abort()
         plan, share, own = prepared.plan, prepared.share, self.options
         if own.anchor is None:
-            plan = replace(plan, api_key=own.api_key, tls=own.tls, access=replace(plan.access, account=own.account))
+            system = plan.access.system
+            if is_file(system):
+                if not is_file(own.system):
+                    why = UsageError("the master uses a plug-in file: give this worker its copy with --system FILE.py")
+                    self._refuse(prepared.run, "it was started without --system FILE.py", why)
+                    return
+                system = own.system + "".join(system.partition("?")[1:])
+            access = replace(plan.access, system=system, account=own.account)
+            plan = replace(plan, api_key=own.api_key, tls=own.tls, access=access)
         try:
             check_plan(plan, share)
             allow(plan.users, len(prepared.targets.nodes), share.count)

@@ -71,6 +71,8 @@ class WorkerOptions:
     """A remote worker's own, as the account and the certificates; a local one gets them with each plan."""
     account: Account | None = None
     tls: TlsOptions = MACHINE_CAS
+    system: str = ""
+    """A remote worker's own ``--system``: it runs no file that the master names."""
 
 
 @dataclass(frozen=True, slots=True)

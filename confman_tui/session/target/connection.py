@@ -13,6 +13,7 @@ from functools import partial
 
 from confman_tui.clients.addresses import is_loopback, parse_node
 from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
@@ -143,7 +144,9 @@ class Connection:
         """Whether certificates of nodes are not checked."""
         # What reads ask for is only for those that are measured.
         access = replace(found.access, consistency="")
-        asking = partial(ConfmanClient, self.secret, nodes=nodes, tls=context_for(nodes, options), access=access)
+        written = WrittenKeys() if self.system.facts.is_plugin else None
+        make_client = partial(KeyByKeyClient, written) if written else partial(ConfmanClient)
+        asking = partial(make_client, self.secret, nodes=nodes, tls=context_for(nodes, options), access=access)
         self.client = asking(timeout_s=max(ASK_TIMEOUT_S, timeout_s))
         self._data_client = asking(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
         watching = ObserverOptions(
@@ -162,6 +165,9 @@ class Connection:
         if demo is not None:
             longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
             self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
+        if written is not None:
+            self.monitor.book.on_writes, written.flush = written.add_all, partial(self.monitor.book.settle, wait=True)
+            self.monitor.register_listeners.append(lambda operation: written.add_all([operation]))
         for client in (self.client, self._data_client):
             client.know_others(self.monitor.machine.names.others)
         self.watch = GeneratorWatch(self._cpu_meter(), self.monitor.take_loop_lag, emit, clock=clock)

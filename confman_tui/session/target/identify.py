@@ -16,13 +16,16 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.core import event_loop
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.session.target.connect_errors import refuse_unusable
+from confman_tui.session.target.plugin_setup import configured_system, run_setup
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
+from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.values.numbers import size_words
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, ETCD, SYSTEMS
 from confman_tui.systems.interface import GRPC, HTTP, Access, Account, System
 from confman_tui.systems.members import ListsMembers
+from confman_tui.systems.registry import reference
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,10 +58,16 @@ def nodes_of(settings: Settings) -> tuple[str, ...]:
     """The nodes that ``--nodes`` or ``--host`` name, or the system's default ones; raises UsageError when one is
     malformed."""
     host, given = settings.host, settings.host != BY_NAME["host"].default
-    if not given and settings.system in SYSTEMS:
-        host = f"http://127.0.0.1:{SYSTEMS[settings.system].facts.ports[0]}"
+    facts = None if settings.system == AUTO else configured_system(settings.system, settings).facts
+    if settings.nodes is not None:
+        nodes = parse_nodes(settings.nodes)
+    elif facts is None or facts.name in SYSTEMS:
+        nodes = default_nodes(host if given or facts is None else f"http://127.0.0.1:{facts.ports[0]}")
+    elif facts.ports:
+        nodes = tuple(f"{parse_node(host).rpartition(':')[0]}:{port}" for port in facts.ports)
+    else:
+        raise UsageError(f"{facts.title} has no default ports: name the nodes with --nodes URL,URL,URL")
     host = parse_node(host)
-    nodes = parse_nodes(settings.nodes) if settings.nodes is not None else default_nodes(host)
     if given and host not in nodes:
         raise UsageError(
             f"--host {host} is not among --nodes {','.join(nodes)}: name it there too, or leave --host out"
@@ -73,9 +82,9 @@ def secret_for(system: System, settings: Settings) -> str:
 
 
 async def _with_members(found: ClusterFound, settings: Settings) -> ClusterFound:
-    """Add the membership, and with ``--discover`` the other members' endpoints."""
+    """Add the membership, what a plug-in's setup detects, and with ``--discover`` the other members' endpoints."""
     system = SYSTEMS[found.access.system]
-    if not isinstance(system, ListsMembers):
+    if not (isinstance(system, ListsMembers) or system.facts.is_plugin):
         return found
     # Members may advertise https although the given endpoints are http.
     options = TlsOptions.of(settings)
@@ -84,8 +93,9 @@ async def _with_members(found: ClusterFound, settings: Settings) -> ClusterFound
     async with ConfmanClient(
         secret_for(system, settings), nodes=found.nodes, tls=tls, access=found.access, timeout_s=timeout_s
     ) as client:
+        detected = await run_setup(client, found.nodes, settings)
         membership = await read_membership(client, found.nodes, discover=settings.discover, timeout_s=timeout_s)
-        access = replace(found.access, account=client.account)
+        access = replace(found.access, system=reference(found.access.system, detected), account=client.account)
     return replace(found, nodes=membership.endpoints, membership=membership, access=access)
 
 
@@ -137,10 +147,11 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
     if not demo:
         for node in nodes:
             await event_loop.in_daemon_thread(partial(check_resolves, node))
-    known = SYSTEMS.get(settings.system, CONFMAN if demo else None)
+    known = configured_system(settings.system, settings) if settings.system != AUTO else CONFMAN if demo else None
     tls = context_for(nodes, TlsOptions.of(settings))
     found, served = await _identify(settings, nodes, tls, known, demo=bool(demo))
     system = found.system if found is not None else known or (ETCD if settings.protocol == GRPC else CONFMAN)
+    system = configured_system(SYSTEMS.reference_to(system), settings)
     facts = system.facts
     if settings.user and facts.takes_key:
         raise UsageError(f"--user is for systems with users; these nodes are {facts.title}, which takes an API key")
@@ -156,7 +167,7 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
     account = Account.of(settings.user, settings.password)
     cluster = ClusterFound(
         nodes,
-        Access(facts.name, account, settings.consistency or "", _protocol(settings, system, served)),
+        Access(SYSTEMS.reference_to(system), account, settings.consistency or "", _protocol(settings, system, served)),
         found.version if found is not None else "",
         assumed=found is None and known in (None, ETCD) and not demo,
         offers_grpc=system is ETCD and settings.protocol != HTTP and GRPC not in served.lacking,

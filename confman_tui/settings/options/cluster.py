@@ -9,7 +9,7 @@ from pathlib import Path
 
 from confman_tui.settings import values
 from confman_tui.settings.setting import DEMO, MAKES_LOAD, NEEDS_CLUSTER, POLLS, WATCHES, WORKER, setting
-from confman_tui.systems import SYSTEMS
+from confman_tui.systems import SYSTEMS, registry
 from confman_tui.systems.interface import GRPC, HTTP
 
 AUTO = "auto"
@@ -18,6 +18,21 @@ AUTO = "auto"
 _poll = values.seconds(0.02, 10.0, "20 ms to 10 s", bare="ms")
 
 _option = partial(setting, "cluster")
+
+
+def _system(text: str) -> str:
+    """Parse ``--system`` without running any plug-in's code."""
+    if text.strip().endswith(".py"):
+        return registry.file_reference(values.file(text))
+    built_in = (AUTO, *SYSTEMS)
+    return values.choice(built_in if text in built_in else (*built_in, *registry.installed()))(text)
+
+
+def _system_option(text: str) -> tuple[str, str]:
+    key, equals, value = values.text(text).partition("=")
+    if not (key and equals):
+        raise ValueError("must be KEY=VALUE, such as mount=kv, and the value can't contain a comma")
+    return key.strip(), value.strip()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -43,8 +58,8 @@ class ClusterOptions:
     api_key: str = _option(
         "--api-key KEY",
         NEEDS_CLUSTER | {WORKER},
-        "Confman API key or Consul token (default: Confman's development key); other users can see command lines, so "
-        "prefer CONFMAN_BENCH_API_KEY",
+        "Confman API key, or Consul or Vault token (default: Confman's development key); other users can see command "
+        "lines, so prefer CONFMAN_BENCH_API_KEY",
         values.api_key,
         "confman_dev_abc123",
         secret=True,
@@ -52,10 +67,17 @@ class ClusterOptions:
     )
     system: str = _option(
         "--system SYSTEM",
-        NEEDS_CLUSTER | {DEMO},
-        f"the cluster's system: {', '.join(SYSTEMS)}, or auto to detect it",
-        values.choice((AUTO, *SYSTEMS)),
+        NEEDS_CLUSTER | {DEMO, WORKER},
+        f"the cluster's system: {', '.join(SYSTEMS)}, a plug-in's name or FILE.py, or auto to detect a built-in one",
+        _system,
         AUTO,
+    )
+    system_options: tuple[tuple[str, str], ...] = _option(
+        "--system-option KEY=VALUE",
+        NEEDS_CLUSTER,
+        "an option of Vault (mount, version) or of a plug-in; repeatable",
+        _system_option,
+        many=True,
     )
     protocol: str = _option(
         "--protocol PROTOCOL",

@@ -32,6 +32,7 @@ _FEW = 2
 """Up to this many entries are deleted one by one."""
 _MOST_AT_ONCE = 100_000
 """Most keys collected before they are deleted."""
+_MAX_ROUNDS = 100
 _SETTLE_S = 0.2
 """After this an emptied namespace is checked once more, for writes that were still on their way."""
 
@@ -146,13 +147,13 @@ async def remove(
         nonlocal done
         await revoke_registered(client, requests, name)
         await requests.do(lambda leader: client.delete_namespace(leader, name))
-        await _empty(client, requests, name)
+        await _empty(client, requests, name, lambda: progress(done, total))
         done += 1
         progress(done, total)
 
     async def look_again(name: str) -> None:
         nonlocal done
-        await _empty(client, requests, name)
+        await _empty(client, requests, name, lambda: progress(done, total))
         done += 1
         progress(done, total)
 
@@ -169,13 +170,15 @@ async def _others(client: ConfmanClient, node: str, doomed: Sequence[str]) -> bo
     return any(not owner.is_this for owner in used.values())
 
 
-async def _empty(client: ConfmanClient, requests: LeaderRequests, name: str) -> None:
+async def _empty(client: ConfmanClient, requests: LeaderRequests, name: str, on_deleted: Callable[[], None]) -> None:
     """Remove the entries that remain in a deleted namespace."""
     for _ in range(PASSES):
         strays = await requests.do(lambda leader: client.list_entries(leader, name, first=_FEW + 1))
         if not strays:
             return
-        if len(strays) <= _FEW:
+        if client.key_by_key:
+            await delete_keys(client, requests, name, lambda key: True, on_deleted)
+        elif len(strays) <= _FEW:
             for stray in strays:
                 await delete_entry(client, requests, stray)
         else:
@@ -201,17 +204,35 @@ async def remove_keys(
     """
     if not is_ours(namespace):
         raise ValueError(f"not this program's namespace: {namespace}")
-    requests = LeaderRequests(leader_of, stop)
+    with contextlib.suppress(StoppedError):
+        await delete_keys(client, LeaderRequests(leader_of, stop), namespace, doomed)
+
+
+async def delete_keys(
+    client: ConfmanClient,
+    requests: LeaderRequests,
+    namespace: str,
+    doomed: Callable[[str], bool],
+    on_deleted: Callable[[], None] = lambda: None,
+) -> None:
+    """Delete the chosen keys one by one. Raises StoppedError or ClusterError."""
 
     async def delete(key: str) -> None:
         await requests.do(lambda leader: client.delete_entry(leader, namespace, key))
+        on_deleted()
 
-    with contextlib.suppress(StoppedError):
-        for _ in range(PASSES):
-            keys = await requests.do(lambda leader: _doomed_keys(client, leader, namespace, doomed))
-            await requests.each(keys, delete, client.concurrency)
-            if len(keys) < _MOST_AT_ONCE:
-                break
+    async def check_deleted(key: str) -> None:
+        # Without a listing, nothing else would notice a plug-in whose delete has no effect.
+        if await requests.do(lambda leader: client.get_entry(leader, namespace, key)) is not None:
+            raise ClusterError(f"{namespace}/{key} is still there after it was deleted")
+
+    for _ in range(_MAX_ROUNDS):
+        keys = await requests.do(lambda leader: _doomed_keys(client, leader, namespace, doomed))
+        await requests.each(keys, delete, client.concurrency)
+        if keys and client.key_by_key:
+            await check_deleted(keys[0])
+        if len(keys) < _MOST_AT_ONCE:
+            break
 
 
 async def _doomed_keys(client: ConfmanClient, node: str, namespace: str, doomed: Callable[[str], bool]) -> list[str]:

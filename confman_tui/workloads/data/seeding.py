@@ -18,7 +18,7 @@ from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests, Progre
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import Tier, is_ours, namespaces_of
 from confman_tui.workloads.data.key_registry import Key
-from confman_tui.workloads.data.removal import PASSES
+from confman_tui.workloads.data.removal import PASSES, delete_keys
 from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.keyspace import KeySpace
 
@@ -204,7 +204,9 @@ async def _reset_one(
         missing = seeded - found.seeded
         if not found.extra and not missing:
             return
-        if len(found.extra) > len(seeded) + _FEW_EXTRA:
+        if client.key_by_key:
+            await delete_keys(client, requests, name, lambda key: key not in seeded)
+        elif len(found.extra) > len(seeded) + _FEW_EXTRA:
             await requests.do(lambda leader: client.delete_namespace(leader, name))
             await requests.do(lambda leader: client.put_namespace(leader, name))
             missing = seeded

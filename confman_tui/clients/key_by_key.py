@@ -1,0 +1,106 @@
+"""The client for plug-ins, which can neither delete nor read a whole prefix, and may not even list one."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections import defaultdict
+from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
+from typing import Any
+
+from confman_tui.clients import bounds
+from confman_tui.clients.answers import Answer
+from confman_tui.clients.api import Entry, Namespace, NotConfmanError, WriteAttempt
+from confman_tui.clients.client import CLAIM_NAMESPACES, OUR_NAMESPACES, ConfmanClient
+from confman_tui.clients.http_failures import plain
+from confman_tui.history.operation import Operation
+from confman_tui.settings.values import MAX_PAYLOAD
+from confman_tui.systems.interface import Request
+from confman_tui.systems.plugin_system import PluginSystem
+
+
+class WrittenKeys:
+    """The keys that this session may have written and has not deleted since. Any thread may add to them."""
+
+    def __init__(self) -> None:
+        self.by_namespace = defaultdict[str, set[str]](set)
+        self.flush: Callable[[], object] = lambda: None
+        """Has the operations that are still queued passed to `add_all`."""
+
+    def add_all(self, writes: Iterable[Operation | Entry]) -> None:
+        for write in writes:
+            self.by_namespace[write.namespace].add(write.key)
+
+
+class KeyByKeyClient(ConfmanClient):
+    """A namespace holds the keys that the plug-in lists, and those that this session wrote."""
+
+    system: PluginSystem
+    key_by_key = True
+
+    def __init__(self, written: WrittenKeys, *arguments: Any, **keywords: Any) -> None:
+        super().__init__(*arguments, **keywords)
+        self._written = written
+
+    async def _keys(self, node: str, namespace: str) -> list[str]:
+        prefix, keys = f"{namespace}/", set[str]()
+        if self.system.plugin.supports("keys"):
+            listed = await self.run_steps(node, lambda: self.system.plugin.keys(prefix), list, bounds.LIST_BYTES)
+            keys = {str(key).removeprefix(prefix) for key in listed}
+            # Listed keys become paths of requests that delete.
+            if odd := [key for key in keys if not re.fullmatch(r"(?a)\w[\w.-]*", key)]:
+                raise NotConfmanError(f"{node} lists {plain(min(odd))!r} under {prefix}, which is no benchmark key")
+        self._written.flush()
+        return sorted(keys.union(self._written.by_namespace[namespace]))
+
+    async def _counts(self, node: str, namespaces: Sequence[str]) -> dict[str, int]:
+        """The first namespace is listed alone, so that a refusal is not repeated for all the others."""
+        first = await self._keys(node, namespaces[0])
+        others = await asyncio.gather(*(self._keys(node, name) for name in namespaces[1:]))
+        return dict(zip(namespaces, map(len, (first, *others)), strict=True))
+
+    async def list_namespaces(self, node: str) -> list[Namespace]:
+        return [Namespace(name) for name, count in (await self._counts(node, OUR_NAMESPACES)).items() if count]
+
+    async def count_entries(self, node: str, beginning: str = "") -> int:
+        """Count only the benchmark's keys: no others are ever listed."""
+        return sum((await self._counts(node, [one for one in OUR_NAMESPACES if one not in CLAIM_NAMESPACES])).values())
+
+    async def list_entries(self, node: str, namespace: str, *, first: int | None = None) -> list[Entry]:
+        return [entry async for entry in self.each_entry(node, namespace, values=first is None)][:first]
+
+    async def each_entry(
+        self, node: str, namespace: str, *, values: bool = True, local: bool = False
+    ) -> AsyncGenerator[Entry, None]:
+        for key in await self._keys(node, namespace):
+            if entry := await self.get_entry(node, namespace, key) if values else Entry(namespace, key, ""):
+                yield entry
+
+    async def get_entry(
+        self, node: str, namespace: str, key: str, value_bytes: int = MAX_PAYLOAD, *, local: bool = False
+    ) -> Entry | None:
+        return await super().get_entry(node, namespace, key, 2 * value_bytes)  # room for base64 or hex
+
+    async def put_entry(self, node: str, namespace: str, key: str, value: str) -> None:
+        await self.put_entries(node, [Entry(namespace, key, value)])
+
+    async def put_entries(self, node: str, entries: Sequence[Entry]) -> None:
+        self._written.add_all(entries)
+        await super().put_entries(node, entries)
+
+    async def attempt_put(self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2) -> WriteAttempt:
+        self._written.by_namespace[namespace].add(key)
+        return await super().attempt_put(node, namespace, key, value, timeout_s)
+
+    async def delete_entry(self, node: str, namespace: str, key: str) -> bool:
+        existed = await super().delete_entry(node, namespace, key)
+        self._written.by_namespace[namespace].discard(key)
+        return existed
+
+    async def delete_namespace(self, node: str, namespace: str) -> bool:
+        """Do nothing: there is no namespace apart from its keys."""
+        return False
+
+    async def _ask(self, node: str, request: Request, **keywords: Any) -> Answer:
+        # There is a request for each key, and callers limit how many are in flight.
+        return await super()._ask(node, request, **{**keywords, "bulk": True})

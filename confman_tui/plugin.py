@@ -1,0 +1,191 @@
+"""The public interface for adding a system: subclass `Plugin`. The manual's page on plug-ins has a whole example.
+
+A plug-in builds requests and parses responses, and sends nothing itself. A method that needs a response is a generator:
+``response = yield Request(...)``.
+"""
+
+from __future__ import annotations
+
+import json
+from abc import ABC, abstractmethod
+from collections.abc import Generator, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass, field
+from enum import Enum, auto
+from typing import Any, TypeVar
+
+__all__ = ["Member", "NodeStatus", "Outcome", "Plugin", "PluginError", "Request", "Response", "Steps"]
+
+
+class PluginError(Exception):
+    """A problem that the user can fix, such as a wrong option; the text is shown as it is."""
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """An HTTP request to the node that the program chooses."""
+
+    method: str
+    path: str
+    """Begins with a slash, and may have a query."""
+    body: str | bytes | None = None
+    _: KW_ONLY
+    json: object = None
+    """Sent as the body, with its content type."""
+    headers: Mapping[str, str] = field(default_factory=dict)
+    cached: bool = False
+    """In `Plugin.status`: reuse the node's successful response until the node fails a poll."""
+
+
+@dataclass(frozen=True, slots=True)
+class Response:
+    """An HTTP response, without its headers."""
+
+    status: int
+    body: bytes
+
+    @property
+    def text(self) -> str:
+        return self.body.decode("utf-8", "replace")
+
+    def json(self) -> Any:
+        return json.loads(self.body)
+
+
+_T = TypeVar("_T")
+Steps = Generator[Request, Response, _T]
+"""The type of a method that yields requests, receives their responses and returns a result."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NodeStatus:
+    """What one node reports about itself."""
+
+    leader: str | int | None = None
+    """The leader's ID or address; None or empty if the node knows no leader."""
+    id: str | int | None = None
+    """What ``leader`` would be if this node led."""
+    is_leader: bool | None = None
+    """Required without ``id``."""
+    term: int | None = None
+    commit_index: int | None = None
+    applied_index: int | None = None
+    version: str = ""
+    not_ready: str = ""
+    """Why the node takes no requests, such as ``sealed``."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Member:
+    """One member of the cluster."""
+
+    id: str | int | None = None
+    """Its `NodeStatus.id`. Without IDs the members are only counted."""
+    name: str = ""
+    voter: bool = True
+    url: str = ""
+    """The base URL that it advertises to clients."""
+
+
+class Outcome(Enum):
+    """What a response means. A write that appears after one of `MISSING` to `REJECTED` fails the run as a phantom."""
+
+    OK = auto()
+    MISSING = auto()
+    CONFLICT = auto()
+    """A compare-and-swap found another revision."""
+    UNAUTHORIZED = auto()
+    FORBIDDEN = auto()
+    BUSY = auto()
+    REJECTED = auto()
+    UNAVAILABLE = auto()
+    """No leader, or no quorum: a write may still be applied, and the request can be repeated."""
+
+
+_DEFAULT_OUTCOMES = {
+    408: Outcome.UNAVAILABLE,
+    401: Outcome.UNAUTHORIZED,
+    403: Outcome.FORBIDDEN,
+    404: Outcome.MISSING,
+    429: Outcome.BUSY,
+}
+
+
+class Plugin(ABC):
+    """An HTTP key-value store on Raft. Keys look like ``bench-small-000/key-1f3a``; values are ASCII text."""
+
+    name = ""
+    """In messages and results; by default the class's name."""
+    ports: Sequence[int] = ()
+    """Used on this host if ``--nodes`` is not given."""
+    options: Mapping[str, str] = {}
+    """The keys that ``--system-option`` takes, with their defaults. An instance has the user's values."""
+    election_timeout_s = 5.0
+    """How long a follower waits for its leader at most."""
+    request_timeout_s = 8.0
+    max_value_bytes = 512 * 1024
+    forwards_requests = False
+    """Whether followers pass requests on to the leader. Otherwise the load goes to the leader."""
+    reads_need_leader = True
+    """False if a node that is cut off still serves `get`, which then is no evidence that the node works."""
+    metrics_path = ""
+    metrics: Mapping[str, str] = {}
+    """Prometheus series by what they measure, such as ``flushes``."""
+
+    @abstractmethod
+    def status(self) -> Steps[NodeStatus]:
+        """Request one node's own view of the cluster."""
+
+    @abstractmethod
+    def put(self, key: str, value: str) -> Request:
+        """Create or overwrite a key."""
+
+    @abstractmethod
+    def get(self, key: str) -> Steps[str | None]:
+        """Read a key with exactly one request, and return its value, or None if it does not exist."""
+
+    @abstractmethod
+    def delete(self, key: str) -> Request:
+        """Delete one key for good."""
+
+    def outcome(self, response: Response) -> Outcome:
+        """Classify the response to any request."""
+        if response.status in (200, 201, 204):
+            return Outcome.OK
+        other = Outcome.REJECTED if 400 <= response.status < 500 else Outcome.UNAVAILABLE
+        return _DEFAULT_OUTCOMES.get(response.status, other)
+
+    def headers(self, secret: str) -> Mapping[str, str]:
+        """Return the headers that carry the API key, or the token from `login`."""
+        return {"Authorization": f"Bearer {secret}"}
+
+    def supports(self, method: str) -> bool:
+        """Whether one of the optional methods below can be used: by default, if the subclass has it."""
+        return getattr(type(self), method) is not getattr(Plugin, method)
+
+    def setup(self, writing: bool) -> Steps[Mapping[str, str] | None]:
+        """Prepare once after connecting, and return any options that were detected."""
+        raise NotImplementedError
+
+    def keys(self, prefix: str) -> Steps[Sequence[str]]:
+        """List all keys that begin with a prefix such as ``bench-small-000/``."""
+        raise NotImplementedError
+
+    def members(self) -> Steps[Sequence[Member]]:
+        """List all members, including those that are down."""
+        raise NotImplementedError
+
+    def put_many(self, values: Mapping[str, str]) -> Request:
+        """Write up to 64 keys at once, for seeding."""
+        raise NotImplementedError
+
+    def login(self, user: str, password: str) -> Steps[str]:
+        """Get a token with exactly one request."""
+        raise NotImplementedError
+
+    def swap(self, key: str, revision: int, value: str) -> Request:
+        """Write only if the key has this revision; 0: only if the key does not exist. Needs `revision`."""
+        raise NotImplementedError
+
+    def revision(self, response: Response) -> int | None:
+        """Return the key's revision after a successful `get` or `swap`; None if the response to a swap has none."""
+        raise NotImplementedError

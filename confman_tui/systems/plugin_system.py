@@ -1,0 +1,312 @@
+"""Presents a `confman_tui.plugin.Plugin` to the rest of the program as a `System`."""
+
+from __future__ import annotations
+
+import json
+import traceback
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, Final, NoReturn
+from urllib.parse import quote
+
+from confman_tui import plugin as public
+from confman_tui.core.errors import ClusterError
+from confman_tui.systems.cas import Swap, Versioned
+from confman_tui.systems.interface import (
+    UNKNOWN_CLIENT,
+    Account,
+    Entry,
+    Facts,
+    KnownValue,
+    Meaning,
+    Metrics,
+    Outcome,
+    Request,
+    Series,
+    Status,
+    StatusError,
+    described,
+    line,
+)
+from confman_tui.systems.members import MAX_MEMBERS, Member, MemberList
+from confman_tui.systems.vitals import Vitals, unsigned
+
+_OUTCOMES: Final = {
+    public.Outcome.OK: Outcome(Meaning.DONE, False),
+    public.Outcome.MISSING: Outcome(Meaning.MISSING, True),
+    public.Outcome.CONFLICT: Outcome(Meaning.CONFLICT, True),
+    public.Outcome.UNAUTHORIZED: Outcome(Meaning.LOGIN, True),
+    public.Outcome.FORBIDDEN: Outcome(Meaning.FORBIDDEN, True),
+    public.Outcome.BUSY: Outcome(Meaning.BUSY, True),
+    public.Outcome.REJECTED: Outcome(Meaning.REJECTED, True),
+    public.Outcome.UNAVAILABLE: Outcome(Meaning.NOT_REPLICATED, False),
+}
+_JSON: Final = {"Content-Type": "application/json"}
+_NO_HEADERS: Final[dict[str, str]] = {}
+_SAMPLE_KEY: Final = "bench-probe", "key-none"
+_MAX_STATUS_REQUESTS: Final = 5
+
+
+def failure_text(error: BaseException) -> str:
+    """Describe an exception from a plug-in in one line, with the innermost place in the plug-in's own code."""
+    if isinstance(error, public.PluginError):
+        return line(str(error), 200)
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    own = [frame for frame in frames if not frame.f_globals.get("__name__", "").startswith(("confman_tui.", "json"))]
+    place = next((f" ({frame.f_code.co_filename}, line {frame.f_lineno})" for frame in reversed(own)), "")
+    return f"{type(error).__name__}: {line(str(error), 120)}{place}"
+
+
+def request_of(request: object) -> Request:
+    """Encode a plug-in's request. Raises TypeError if it is none."""
+    if not isinstance(request, public.Request) or not request.path.startswith("/"):
+        raise TypeError(f"expected a Request whose path begins with /, got {request!r}")
+    body, headers = request.body, request.headers or _NO_HEADERS  # shared objects are encoded only once
+    if request.json is not None:
+        body, headers = json.dumps(request.json), {**_JSON, **headers} if headers else _JSON
+    path = quote(request.path, safe="/?&=%:@!$'()*+,;")
+    return Request(request.method.upper(), path, body.encode() if isinstance(body, str) else body, headers)
+
+
+def _result_of(steps: public.Steps[Any], body: bytes) -> Any:
+    """Run a method of one request against the body of its successful response. Raises ValueError."""
+    try:
+        next(steps)
+        steps.send(public.Response(200, body))
+    except StopIteration as end:
+        return end.value
+    except Exception as error:
+        raise ValueError(failure_text(error)) from None
+    raise ValueError("the plug-in yields more than one request")
+
+
+class PluginSystem:
+    """The key ``key`` of a namespace is the plug-in's ``namespace/key``."""
+
+    members_rejoin = True
+    members_permission = "a token that may list the members"
+
+    def __init__(self, name: str, plugin: public.Plugin) -> None:
+        """Raises whatever the plug-in raises when it builds its first requests."""
+        self.plugin = plugin
+        credentials = "CONFMAN_BENCH_API_KEY" if not plugin.supports("login") else "--user and CONFMAN_BENCH_PASSWORD"
+        advice = f"check {credentials}, its permission for keys that begin with bench-"
+        advice += "".join(f", --system-option {key}" for key in list(plugin.options)[:1])
+        self.facts = Facts(
+            name=name,
+            title=line(plugin.name or type(plugin).__name__, 30),
+            ports=tuple(plugin.ports),
+            largest_value=int(plugin.max_value_bytes),
+            any_node_writes=plugin.forwards_requests,
+            request_timeout_s=float(plugin.request_timeout_s),
+            takes_key=not plugin.supports("login"),
+            consistencies=(),
+            has_namespaces=False,
+            ignores_case=False,
+            longest_election_timeout_s=float(plugin.election_timeout_s),
+            advice=dict.fromkeys(UNKNOWN_CLIENT, advice),
+            is_plugin=True,
+        )
+        series = {key: (Series(one, ms=1000.0 if "_seconds" in one else 1.0),) for key, one in plugin.metrics.items()}
+        self.metrics = Metrics(plugin.metrics_path, series)
+        self.status_request = _StatusReader(self).status_request
+        self.writer(_SAMPLE_KEY[0], "")(_SAMPLE_KEY[1], b"")
+        self.read(*_SAMPLE_KEY)
+        self.delete(*_SAMPLE_KEY)
+        # `Swaps` and `ListsMembers` are recognized by their attributes.
+        if plugin.supports("swap"):
+            self.swap = self._swap
+        if plugin.supports("members"):
+            self.members_request = request_of(next(plugin.members()))
+
+    def status_reader(self) -> _StatusReader:
+        return _StatusReader(self)
+
+    def status(self, code: int, body: bytes) -> Status:
+        """Only tells whether the node is this system, if its status takes several requests."""
+        return _StatusReader(self).status(code, body) or Status(False, False, None, None)
+
+    def headers(self, secret: str) -> dict[str, str]:
+        return {"Accept-Encoding": "identity", **(self.plugin.headers(secret) if secret else {})}
+
+    def login(self, account: Account) -> Request | None:
+        return None if self.facts.takes_key else request_of(next(self.plugin.login(account.user, account.password)))
+
+    def token(self, body: bytes) -> str:
+        if not isinstance(token := _result_of(self.plugin.login("", ""), body), str):
+            raise ValueError("no token")
+        return token
+
+    def outcome(self, code: int, body: bytes | None) -> Outcome:
+        try:
+            outcome = _OUTCOMES[self.plugin.outcome(public.Response(code, body or b""))]
+        except Exception as error:
+            return Outcome(Meaning.FOREIGN, False, failure_text(error))
+        if outcome.meaning is Meaning.DONE:
+            return outcome
+        return outcome._replace(text=line(" ".join((body or b"")[:200].decode("utf-8", "replace").split()), 100))
+
+    def encoded(self, value: bytes) -> bytes:
+        return value
+
+    def writer(self, namespace: str, beginning: str) -> _Writer:
+        return _Writer(self.plugin.put, f"{namespace}/{beginning}")
+
+    def batch(self, entries: Sequence[Entry]) -> Request | None:
+        if not self.plugin.supports("put_many"):
+            return None
+        values = {f"{one.namespace}/{one.key}": one.value for one in entries or [Entry(*_SAMPLE_KEY, "")]}
+        return request_of(self.plugin.put_many(values))
+
+    def read(
+        self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
+    ) -> _Read:
+        return _Read(self.plugin.get, f"{namespace}/{key}", known, compared)
+
+    def create(self, namespace: str, description: str | None, owner: str | None) -> None:
+        return None
+
+    def delete(self, namespace: str, key: str | None = None) -> Request:
+        return self._key_by_key() if key is None else request_of(self.plugin.delete(f"{namespace}/{key}"))
+
+    def _swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
+        return request_of(self.plugin.swap(f"{namespace}/{key}", revision, value))
+
+    def swap_result(self, body: bytes) -> Swap:
+        """Parse a successful swap; a conflict is known by its `Meaning`."""
+        revision = self.plugin.revision(public.Response(200, body))
+        return Swap(True, None if revision is None else Versioned(int(revision)))
+
+    def versioned(self, body: bytes) -> Versioned:
+        value = self.read(*_SAMPLE_KEY).value(body)
+        return (
+            Versioned(0) if value is None else Versioned(self.plugin.revision(public.Response(200, body)) or 0, value)
+        )
+
+    def _key_by_key(self, *_: object, **__: object) -> NoReturn:
+        raise NotImplementedError("confman_tui.clients.key_by_key does this for plug-ins")
+
+    entries = namespaces = count = members = _key_by_key
+
+
+class _StatusReader:
+    """Runs `Plugin.status` once for each poll of one node."""
+
+    def __init__(self, system: PluginSystem) -> None:
+        self._system = system
+        self._cache: dict[tuple[str, bytes | None], public.Response] = {}
+        self._restart()
+
+    def _restart(self) -> None:
+        self._steps, self._sent = self._system.plugin.status(), 0
+        self._send_next(next(self._steps))
+
+    def _send_next(self, request: public.Request) -> None:
+        self._sent += 1
+        if self._sent > _MAX_STATUS_REQUESTS:
+            raise public.PluginError(f"the plug-in's status takes more than {_MAX_STATUS_REQUESTS} requests")
+        self.status_request, self._cached = request_of(request), request.cached
+
+    def status(self, code: int, body: bytes) -> Status | None:
+        outcome, response = self._system.outcome(code, body), public.Response(code, body)
+        if outcome.meaning in UNKNOWN_CLIENT:
+            self._restart()
+            raise StatusError(f"refuses to tell its status: {self._system.facts.explain(outcome)}", foreign=False)
+        if self._cached and outcome.meaning is Meaning.DONE:
+            self._cache[self.status_request[1:3]] = response
+        try:
+            try:
+                self._send_next(self._steps.send(response))
+                while (cached := self._cache.get(self.status_request[1:3])) is not None:
+                    self._send_next(self._steps.send(cached))
+            except StopIteration as end:
+                self._restart()
+                return _status_of(end.value)
+        except Exception as error:
+            self._restart()
+            if isinstance(error, public.PluginError):
+                raise StatusError(f"is not usable: {failure_text(error)}", foreign=False) from None
+            text = described(code, body) + f": {failure_text(error)}" * (code < 300)
+            raise StatusError(text, foreign=code != 500) from None
+        return None
+
+
+def member_list(found: Sequence[public.Member], endpoints: int) -> MemberList | None:
+    """Convert a plug-in's members. Those without IDs can only confirm that each endpoint is a voter, and none is
+    missing: the result is then None, and otherwise ClusterError is raised."""
+    if not 0 < (voters := sum(one.voter for one in found)) <= len(found) <= MAX_MEMBERS:
+        raise ClusterError(f"the cluster lists no voter, or more than {MAX_MEMBERS} members")
+    if any(one.id is None for one in found):
+        if not voters == len(found) == endpoints:
+            raise ClusterError(
+                f"the cluster has {len(found)} members, {voters} of them voters, and --nodes has {endpoints}"
+            )
+        return None
+    named = [(_name_of(one.id) or "", one) for one in found]
+    return MemberList(
+        tuple(
+            Member(id, line(one.name) or id, id, bool(one.voter), (line(one.url, 200),) * bool(one.url))
+            for id, one in named
+        )
+    )
+
+
+def _name_of(value: str | int | None) -> str | None:
+    """Return an ID or address from a plug-in as plain text, or None if there is none."""
+    return None if value is None else line(str(value), 200) or None
+
+
+def _status_of(said: public.NodeStatus) -> Status:
+    own = _name_of(said.id)
+    leader = None if said.not_ready else _name_of(said.leader) or (own if said.is_leader else None)
+    if own is None and leader is not None:
+        if said.is_leader is None:
+            raise public.PluginError("the plug-in's NodeStatus needs id or is_leader")
+        # Without IDs, names are matched as addresses. Any name will do, because the leader claims its own.
+        leader = leader if "://" in leader else f"http://{leader}"
+    leads = leader is not None and bool(own == leader if said.is_leader is None else said.is_leader)
+    version = line(said.version)
+    vitals = Vitals(version, unsigned(said.commit_index), unsigned(said.applied_index))
+    term, detail = unsigned(said.term), line(said.not_ready)
+    return Status(leads, leader is not None, term, leader, own, version, vitals=vitals, detail=detail)
+
+
+class _Writer:
+    """Its method and headers are those of the latest write. The response was already checked by `Plugin.outcome`."""
+
+    method = ""
+    headers: Mapping[str, str] = _NO_HEADERS
+
+    def __init__(self, put: Callable[[str, str], public.Request], prefix: str) -> None:
+        self._put = put
+        self._prefix = prefix
+
+    def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
+        self.method, path, body, self.headers = request_of(self._put(self._prefix + rest, value.decode()))
+        return path, body or b"", b""
+
+    def is_done(self, body: bytes | None, proof: bytes) -> bool:
+        return True
+
+
+class _Read:
+    def __init__(
+        self, get: Callable[[str], public.Steps[str | None]], key: str, known: KnownValue | None, compared: int
+    ) -> None:
+        self.request = request_of(next(get(key)))
+        self._get = get
+        self._key = key
+        self._size = known and known.size
+        self._start = known.first(min(known.size, compared or known.size)) if known else ""
+
+    def is_in(self, body: bytes | None) -> bool:
+        try:
+            value = self.value(body or b"")
+        except ValueError:
+            return False
+        return value is not None and self._size in (None, len(value)) and value.startswith(self._start)
+
+    def value(self, body: bytes) -> str | None:
+        value = _result_of(self._get(self._key), body)
+        if not isinstance(value, str | bytes | None):
+            raise ValueError(f"the plug-in's get returns {type(value).__name__}, not str")
+        return value.decode("utf-8", "replace") if isinstance(value, bytes) else value

@@ -1,0 +1,122 @@
+"""Finds a system by its reference: a built-in's name, an entry point's name or a file, followed by any options.
+
+A reference such as ``vault?mount=kv`` is all that another process needs to load the same system.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import inspect
+import sys
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from types import ModuleType
+from typing import Any, Final, cast
+from urllib.parse import parse_qsl, quote, unquote, urlencode
+
+from confman_tui.core.errors import UsageError
+from confman_tui.plugin import Plugin
+from confman_tui.systems.interface import System
+from confman_tui.systems.plugin_system import PluginSystem, failure_text
+
+GROUP: Final = "confman_tui.systems"
+
+
+def installed() -> dict[str, Any]:
+    """Return the entry points by name, without loading them."""
+    from importlib.metadata import entry_points  # slow to import
+
+    return {point.name.lower(): point for point in entry_points(group=GROUP)}
+
+
+def reference(source: str, options: Mapping[str, str]) -> str:
+    """Add options to a name, a file or another reference."""
+    source, _, given = source.partition("?")
+    query = urlencode({**dict(parse_qsl(given, keep_blank_values=True)), **options})
+    return f"{source}?{query}" if query else source
+
+
+def file_reference(path: Path) -> str:
+    return quote(str(path.absolute()))
+
+
+def is_file(system: str) -> bool:
+    return system.partition("?")[0].endswith(".py")
+
+
+def from_plugin(name: str, kind: type[Plugin], options: Mapping[str, str]) -> System:
+    if unknown := options.keys() - kind.options.keys():
+        raise UsageError(f"--system-option {min(unknown)}: {name} takes {', '.join(kind.options) or 'no options'}")
+    plugin = kind.__new__(kind)
+    plugin.options = {**kind.options, **options}  # before __init__, which may check them
+    kind.__init__(plugin)
+    return PluginSystem(name, plugin)
+
+
+class Systems(Mapping[str, System]):
+    """Iterates over the built-in systems, and loads any other when it is indexed, which may raise UsageError."""
+
+    def __init__(self, *built_in: System) -> None:
+        self._built_in = {system.facts.name: system for system in built_in}
+        self._loaded = dict(self._built_in)
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._built_in)
+
+    def __len__(self) -> int:
+        return len(self._built_in)
+
+    def __contains__(self, name: object) -> bool:
+        return name in self._built_in
+
+    def __getitem__(self, reference: str) -> System:
+        return self._loaded.get(reference) or self._loaded.setdefault(reference, self._load(reference))
+
+    def reference_to(self, system: System) -> str:
+        return next(reference for reference, loaded in list(self._loaded.items()) if loaded is system)
+
+    def _load(self, reference: str) -> System:
+        source, _, query = reference.partition("?")
+        source, options = unquote(source), dict(parse_qsl(query, keep_blank_values=True))
+        if not (source in self or is_file(reference) or source in installed()):
+            raise UsageError(f"--system {source}: no such plug-in is installed")
+        try:
+            with contextlib.redirect_stdout(sys.stderr):
+                if source in self:
+                    found = self[source]
+                    found = type(found.plugin) if isinstance(found, PluginSystem) else found  # type: ignore[assignment]
+                else:
+                    found = _only_system(_run_file(source) if is_file(reference) else installed()[source].load())
+            if isinstance(found, type) and issubclass(found, Plugin):
+                return from_plugin(Path(source).stem, found, options)
+            if options:
+                raise UsageError(f"--system-option {min(options)}: {source} takes no options")
+            return cast(System, found() if isinstance(found, type) else found)
+        except UsageError:
+            raise
+        except (Exception, SystemExit) as error:
+            raise UsageError(f"--system {source}: {failure_text(error)}") from None
+
+
+def _run_file(path: str) -> ModuleType:
+    module = sys.modules[f"system_plugin:{path}"] = ModuleType(f"system_plugin:{path}")
+    module.__file__ = path
+    exec(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True), vars(module))
+    return module
+
+
+def _only_system(found: Any) -> Any:
+    """Return the `Plugin` or `System` itself, or the one that a module defines."""
+    candidates = [found]
+    if isinstance(found, ModuleType):
+        classes = [one for one in vars(found).values() if isinstance(one, type) and one.__module__ == found.__name__]
+        candidates = [one for one in classes if not any(one in other.__bases__ for other in classes)]
+    systems = [one for one in candidates if hasattr(one, "status_reader") or Plugin in getattr(one, "__mro__", ())]
+    if len(systems) != 1:
+        raise TypeError(f"expected one subclass of confman_tui.plugin.Plugin, found {len(systems)}")
+    if inspect.isabstract(systems[0]):
+        raise TypeError(f"{systems[0].__name__} lacks {', '.join(sorted(systems[0].__abstractmethods__))}")
+    for method in ("status", "get") if hasattr(systems[0], "supports") else ():
+        if not inspect.isgeneratorfunction(getattr(systems[0], method)):
+            raise TypeError(f"{method} must get its response by `response = yield Request(...)`")
+    return systems[0]
