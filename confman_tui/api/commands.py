@@ -86,8 +86,10 @@ class CommandRunner:
         variables = {} if self._defaults.get("demo") else dict(environment)
         resolved = resolve(command, _parse(command, given, variables), variables)
         cli.check_settings(resolved)
+        # Any later command may cut a link, so etcd always gets its relay.
+        settings = replace(resolved.settings, demo_relay=resolved.settings.demo and resolved.settings.system == "etcd")
         # With a data folder, each run removes its keys instead of leaving that to the end of the demo cluster.
-        return replace(resolved.settings, demo_data=self._demo.data_folder) if self._demo else resolved.settings
+        return replace(settings, demo_data=self._demo.data_folder) if self._demo else settings
 
     def _execute(self, settings: Settings) -> CommandReply:
         collector = _Collector()

@@ -36,11 +36,13 @@ def amounts(verb):
     return st.none()
 
 
-hurts = st.sampled_from([kind.value for kind in HURTING]).flatmap(
+hurts = st.sampled_from([kind.value for kind in HURTING if kind != "partition"]).flatmap(
     lambda verb: st.builds(FaultStep, st.just(verb), targets, ms, st.none() | ms, amounts(verb))
 )
 revivals = st.builds(FaultStep, st.just(REVIVE), st.just(ALL) | st.integers(1, 9).map(lambda n: f"node:{n}"), ms)
-schedules = st.lists(hurts | revivals, min_size=1, max_size=8).map(
+ends = st.lists(targets.filter(lambda target: target != "majority"), min_size=2, max_size=2, unique=True)
+partitions = st.builds(lambda link, at: FaultStep("partition", link[0], at, peer=link[1]), ends, ms)
+schedules = st.lists(hurts | partitions | revivals, min_size=1, max_size=8).map(
     lambda steps: tuple(sorted(steps, key=lambda step: step.at_s))
 )
 

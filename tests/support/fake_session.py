@@ -95,7 +95,7 @@ class FakeSession:
     def start_demo(self) -> None:
         self.calls.append(("start_demo",))
 
-    def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:
+    def preview_fault(self, kind: FaultKind, node: str, *peer: str) -> FaultPlan:
         if self.refusal:
             raise FaultRefusedError(self.refusal)
         process = "pid 4711: confman [red]--port 6100"
@@ -105,8 +105,8 @@ class FakeSession:
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
         return self.preview_fault(FaultKind.KILL, "")
 
-    def cause_fault(self, kind: FaultKind, node: str) -> None:
-        self.calls.append(("cause_fault", kind, node))
+    def cause_fault(self, kind: FaultKind, node: str, *peer: str) -> None:
+        self.calls.append(("cause_fault", kind, node, *peer))
 
     def revive(self) -> None:
         self.calls.append(("revive",))

@@ -13,7 +13,7 @@ from confman_tui.load.open_files import allow
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.events import Level
 from confman_tui.session.monitors.streams import planned_streams
-from confman_tui.session.running.fault_conductor import nodes_of_step
+from confman_tui.session.running.fault_conductor import nodes_of_step, peer_of_step
 from confman_tui.session.running.runs import planned_writes, schedule_of
 from confman_tui.session.session import Session
 from confman_tui.settings.fault_kinds import AWAY, LINKS, FaultKind
@@ -70,8 +70,9 @@ def _unconfirmed(session: Session, schedules: Sequence[Schedule]) -> UsageError:
     lines: list[str] = []
 
     def commands_of(step: FaultStep, kind: FaultKind) -> list[str]:
-        known = step.number is not None or (step is schedules[0][0] and not lines)
-        return [injector.command(kind, node) for node in nodes_of_step(injector.log, step)] if known else []
+        known = all(end.number is not None for end in step.ends) or (step is schedules[0][0] and not lines)
+        peer = peer_of_step(injector.log, step)
+        return [injector.command(kind, node, peer=peer) for node in nodes_of_step(injector.log, step)] if known else []
 
     for number, schedule in enumerate(schedules, 1):
         lines += [f"# run {number}"] * (len(schedules) > 1) + schedule_commands(schedule, injector.means, commands_of)

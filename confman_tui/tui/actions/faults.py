@@ -15,7 +15,7 @@ from confman_tui.tui.node_names import name_of
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.screens.asks import DrillDialog
 from confman_tui.tui.screens.confirm import ConfirmDialog
-from confman_tui.tui.screens.fault import FaultDialog
+from confman_tui.tui.screens.fault import FaultDialog, PartitionDialog
 
 
 class FaultActions(BaseApp):
@@ -46,6 +46,12 @@ class FaultActions(BaseApp):
                 self._fault(offer[1], offer[0])
 
         self.push_screen(FaultDialog(tuple(offers), dict(self.state.names)), on_chosen)
+
+    def action_partition(self) -> None:
+        """Choose two nodes, and cut the link between them."""
+        assert self.state.view is not None
+        dialog = PartitionDialog(self.state.view.answering, self.state.view.leader, self.state.names)
+        self.push_screen(dialog, lambda link: self._fault(FaultKind.PARTITION, *link) if link else None)
 
     def action_revive(self) -> None:
         """Bring back every node that this program took down."""
@@ -85,13 +91,13 @@ class FaultActions(BaseApp):
         assert self.state.view.leader is not None
         self._fault(kind, self.state.view.leader)
 
-    def _fault(self, kind: FaultKind, node: str) -> None:
-        what = f"{kind.value} {name_of(node, self.state.names)}"
+    def _fault(self, kind: FaultKind, *nodes: str) -> None:
+        what = f"{kind.value} {' from '.join(name_of(node, self.state.names) for node in nodes)}"
 
         def cause() -> None:
-            self.session.cause_fault(kind, node)
+            self.session.cause_fault(kind, *nodes)
 
-        preview = partial(self.session.preview_fault, kind, node)
+        preview = partial(self.session.preview_fault, kind, *nodes)
         self._ask_about(preview, cause, f"{what}?", "The fault, and its undo for later:", f"{kind.value} it")
 
     def _ask_about(

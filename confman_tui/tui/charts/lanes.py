@@ -136,7 +136,7 @@ def _node_lane(grid: Grid, history: History, node: str) -> tuple[list[str], list
             cell = min(max(grid.cell(stale.at), 0), grid.cells - 1)
             cells[cell], roles[cell] = STALE_GLYPH, "alarm"
     for fault in history.account.faults_between(grid.start, grid.end):
-        if fault.node == node and 0 <= (cell := grid.cell(fault.at)) < grid.cells:
+        if node in fault.nodes and 0 <= (cell := grid.cell(fault.at)) < grid.cells:
             mended = fault.kind in _MENDING
             cells[cell], roles[cell] = (MENDED_GLYPH, "good bold") if mended else (FAULT_GLYPH, "warn bold")
     return cells, roles

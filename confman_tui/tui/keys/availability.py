@@ -64,7 +64,7 @@ def why_not(action: str, now: Circumstances) -> str | None:
         "put_back",
     ):
         return _why_no_load(action, state)
-    if action in ("kill", "pause", "isolate", "fault", "revive"):
+    if action in ("kill", "pause", "isolate", "partition", "fault", "revive"):
         return _why_no_fault(action, state)
     match action:
         case "rate_down" | "rate_up":
@@ -178,10 +178,12 @@ def _why_no_fault(action: str, state: UiState) -> str | None:
         return "No node is down, paused or isolated by us."
     if state.phase is Phase.DRILL:
         return f"The drill causes the faults; {shown_key('stop', state.keys)} stops it."
-    if action in ("kill", "pause", "isolate") and action not in state.config.faults:
-        return f"No command to {action} these nodes: give --{action}-cmd, or use --demo without --system."
+    if action in ("kill", "pause", "isolate", "partition") and action not in state.config.faults:
+        return f"No command to {action} these nodes: give --{action}-cmd."
     if action == "pause" and state.touched(frozenset({FaultKind.PAUSE})):
         return None
+    if action == "partition":
+        return None if len(state.view.answering) > 1 else "A partition needs two nodes that are up."
     if action == "fault":
         return None if followers(state) else "There is no follower."
     if state.view.leader_is_unlisted:
@@ -213,4 +215,4 @@ def fault_kinds(state: UiState, node: str) -> tuple[FaultKind, ...]:
     if view is not None and view.state is NodeState.REFUSED:
         # a node that ended by itself can be restarted if this program started it
         return (FaultKind.RESTART,) if state.config is not None and state.config.demo else ()
-    return () if state.config is None else state.config.faults
+    return () if state.config is None else tuple(kind for kind in state.config.faults if kind != FaultKind.PARTITION)

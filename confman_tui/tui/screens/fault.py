@@ -1,8 +1,9 @@
-"""The dialog that chooses a follower and a fault for it."""
+"""The dialog that chooses a follower and a fault for it, and the one that chooses a link to cut."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from itertools import combinations
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.settings.fault_kinds import ROLLING_RESTART, USUAL_DELAY_S, USUAL_LOSS
@@ -16,6 +17,7 @@ FAULT_WORDS: dict[str, str] = {
     FaultKind.PAUSE: "freeze its process (SIGSTOP)",
     FaultKind.RESUME: "resume its process (SIGCONT)",
     FaultKind.ISOLATE: "cut its Raft links, its HTTP stays up",
+    FaultKind.PARTITION: "cut its Raft link with one follower",
     FaultKind.HEAL: "restore its Raft links",
     FaultKind.RESTART: "start it again",
     FaultKind.MUTE: "its messages to the others are lost; its HTTP stays up",
@@ -33,3 +35,13 @@ class FaultDialog(ChoiceDialog[tuple[str, FaultKind]]):
             (f"{kind.value:<8} {name_of(node, names)}  {FAULT_WORDS[kind]}", (node, kind)) for node, kind in offers
         )
         super().__init__("fault", "", choices)
+
+
+class PartitionDialog(ChoiceDialog[tuple[str, str]]):
+    """Returns the two ends of a link."""
+
+    def __init__(self, nodes: Sequence[str], leader: str | None, names: Mapping[str, str]) -> None:
+        links = combinations(sorted(nodes, key=lambda node: node != leader), 2)
+        labels = {node: name_of(node, names) + " (leader)" * (node == leader) for node in nodes}
+        choices = tuple((f"{labels[node]} from {labels[peer]}", (node, peer)) for node, peer in links)
+        super().__init__("partition", "Cut the Raft link between two nodes. All other links stay up.", choices)

@@ -224,6 +224,8 @@ def _done(frame: Frame, node: str) -> str:
     if fault.kind in _UNDONE and ago > KEEP_UNDONE_S:
         return ""
     amount = amount_words(fault.kind, fault.amount)
+    if fault.kind is FaultKind.PARTITION:
+        amount = f"from {name_of(fault.peer, frame.state.names)}"
     done = DONE[fault.kind] + (f" {amount}" if amount else "")
     return f"{done} by {clean(fault.by, 20)} {numbers.minutes(ago)} ago"
 
