@@ -30,7 +30,7 @@ def why_behind(view: ClusterView, node: NodeView) -> str:
         return f"with a leader that is not among --nodes, {view.stranger}" if view.stranger else "without a leader"
     if node.names_leader != view.leader:
         return "naming another leader"
-    if view.leader_is_unlisted or node.term is None:
+    if view.leader_is_unlisted or view.leader_is_unreachable or node.term is None:
         return ""
     return "" if node.term == view.node(view.leader).term else "in another term than the leader"
 

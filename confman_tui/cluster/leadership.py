@@ -13,6 +13,7 @@ around an election (CONFMAN.md, "What it says around an election"):
 - A term can rise while the leader continues to serve, because a node that is cut off starts elections alone. So a
   leader counts as long as a majority names it in its term, until a claim, a named leader or a majority of a higher term
   appears.
+- A leader that we can't reach still leads while linearizable reads through its followers succeed.
 - Terms can be compared only within one history of the cluster. A node's term never falls, so when a majority answers
   in lower terms than a leader was seen in before, the cluster was restored or made anew, and what was known of terms is
   void.
@@ -26,7 +27,7 @@ from confman_tui.clients.node_names import NodeNames
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NodeRecord
 from confman_tui.cluster.states import FAILED_POLL_STATES, NodeState, NodeView, Poll, PollKind
-from confman_tui.cluster.unlisted_leader import witness
+from confman_tui.cluster.unlisted_leader import serving_follower, witness
 from confman_tui.core.quorum import quorum_of
 
 _FIRST_HEARTBEATS_S = 0.5
@@ -83,6 +84,7 @@ class ClusterRecord:
         self._unlisted_votes = len(membership.voters) - len(self._voters)
         """Voters that can't be polled never count against a leader."""
         self._labels = {member.raft_id: replace(member, endpoint=None).label for member in membership.members}
+        self._endpoints = {member.raft_id: member.endpoint for member in membership.members}
         for node in self.nodes.values():
             self._rename_leader_of(node)
 
@@ -90,7 +92,10 @@ class ClusterRecord:
         leader = node.leader_id
         if leader is None or node.raft_id is None or "://" in leader:
             return self.names.match(leader) or leader
-        return self.names.match(leader) or self._labels.get(leader) or f"member {leader}"
+        # An endpoint that has never told its ID is known by the URL that its member advertises.
+        advertised = self.nodes.get(self._endpoints.get(leader) or "")
+        unheard = advertised.url if advertised is not None and advertised.raft_id is None else None
+        return self.names.match(leader) or unheard or self._labels.get(leader) or f"member {leader}"
 
     def _rename_leader_of(self, node: NodeRecord) -> None:
         if node.answering:
@@ -133,6 +138,7 @@ class ClusterRecord:
         """Take a poll that is `in_order`; True if all previous knowledge belonged to a cluster that is gone."""
         node = self.nodes[poll.node]
         node.poll = poll
+        node.failing_since = None if node.answering else node.failing_since or poll.answered
         if poll.kind is not PollKind.ANSWER:
             node.names, node.naming = None, (None, -1)
             if poll.kind is PollKind.REFUSED:
@@ -281,7 +287,7 @@ class ClusterRecord:
 
     def _settle_unlisted(self, asked: NodeRecord, poll: Poll) -> bool:
         known = (self._leader_id if self.leader is not None else None, self.leader_term)
-        follower = witness(self.nodes.values(), self.proven, known)
+        follower = witness(self.nodes.values(), self.proven, known) or serving_follower(self.nodes, self.proven)
         if follower is None:
             changed, self.leader = self.leader is not None, None
             return changed

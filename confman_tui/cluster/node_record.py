@@ -41,6 +41,8 @@ class NodeRecord:
     """What it last called itself, on systems whose nodes say so."""
     premature_since: float | None = None
     """When the first poll was sent of the present series that names a second leader for one term."""
+    failing_since: float | None = None
+    """When the first poll ended of the present series of failed ones."""
     dropped: Poll | None = None
     drops: int = 0
 

@@ -18,6 +18,18 @@ OTHER_CLUSTER = "belongs to a different cluster"
 
 
 @dataclass(frozen=True, slots=True)
+class MemberCheck:
+    """The result of a linearizable read through one node."""
+
+    at: float = 0.0
+    """When it was sent."""
+    responded_at: float = 0.0
+    """When the node last responded to a check, or to the poll that started one."""
+    serves: bool | None = None
+    """None: the response shows neither success nor failure."""
+
+
+@dataclass(frozen=True, slots=True)
 class Poll:
     """One poll of one node and its outcome."""
 
@@ -46,6 +58,8 @@ class Poll:
     learner: bool = False
     proxy: bool = False
     vitals: Vitals | None = None
+    check: MemberCheck | None = None
+    """The node's latest, on systems that offer one."""
 
 
 class NodeState(StrEnum):
@@ -156,8 +170,8 @@ class ClusterView:
     nodes: tuple[NodeView, ...]
     """In the order they were configured."""
     leader: str | None = None
-    """The node that leads (says so, in the highest term seen), or None. An unlisted leader appears as its
-    `Member.label`, which is not among `nodes`: send requests to `write_endpoint`."""
+    """The node that leads (says so, in the highest term seen), or None. It may be one that only its followers reach,
+    and an unlisted one appears as its `Member.label`: send requests to `write_endpoint`."""
     term: int | None = None
     """The highest term seen."""
     leader_since: float | None = None
@@ -175,9 +189,19 @@ class ClusterView:
         return self.leader is not None and all(view.node != self.leader for view in self.nodes)
 
     @property
+    def leader_is_unreachable(self) -> bool:
+        """Whether the leader's endpoint fails, while its followers serve."""
+        return any(view.node == self.leader and view.state in FAILED_STATES for view in self.nodes)
+
+    @property
+    def changed_at(self) -> float:
+        """When the leader or a node's state last changed."""
+        return max((self.leader_since or 0.0, *(view.since or 0.0 for view in self.nodes)))
+
+    @property
     def write_endpoint(self) -> str | None:
-        """Where to send a request for the leader: to itself or, if it is unlisted, to one of its followers."""
-        if not self.leader_is_unlisted:
+        """Where to send a request for the leader: to itself or, if we can't reach it, to one of its followers."""
+        if not (self.leader_is_unlisted or self.leader_is_unreachable):
             return self.leader
         return next((url for url in self.ready if self.node(url).names_leader == self.leader), None)
 

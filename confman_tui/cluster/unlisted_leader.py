@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 
 from confman_tui.cluster.node_record import NodeRecord
 
@@ -28,3 +28,14 @@ def witness(nodes: Collection[NodeRecord], min_term: int, known: tuple[str | Non
         node for node in followers if node.asked_after(node.named_since) or (node.leader_id, node.term) == known
     ]
     return max(confirmed, key=lambda node: (node.term, node.named_since), default=None)
+
+
+def serving_follower(nodes: Mapping[str, NodeRecord], min_term: int) -> NodeRecord | None:
+    """Return a follower that has served a linearizable read since the polls of its leader began to fail, or None."""
+    for node in nodes.values():
+        leader, check = nodes.get(node.names or ""), node.poll.check if node.poll is not None else None
+        if leader is None or leader.failing_since is None or check is None or node.term < min_term:
+            continue
+        if check.serves and check.at >= leader.failing_since:
+            return node
+    return None

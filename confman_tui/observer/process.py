@@ -17,6 +17,7 @@ from contextlib import suppress
 
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.clients.tls import context_for
+from confman_tui.clients.transports import transport_for
 from confman_tui.cluster.polling import Poller
 from confman_tui.cluster.states import ClusterView, FactKind, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
@@ -26,6 +27,7 @@ from confman_tui.core.child_process.inside import STDIN, end_with_program, keep_
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.observer.member_checks import MemberChecker
 from confman_tui.observer.member_tracker import MemberWatch
 from confman_tui.observer.messages import (
     BeAlert,
@@ -52,6 +54,7 @@ from confman_tui.observer.registers import ReportedRegisters
 from confman_tui.observer.reports import CALM_REPORT_WITHIN_S, REPORT_WITHIN_S, Outbox, ReportedWrites
 from confman_tui.observer.scraper import Scraper
 from confman_tui.systems import SYSTEMS
+from confman_tui.systems.signs import signs_of
 from confman_tui.workloads.probe import SPARING_GAP_S, WriteProbe
 
 EXIT_CRASHED = 1
@@ -112,6 +115,8 @@ class Watch:
         self._members = MemberWatch(
             self._machine.membership, self._client, self._on_members, self._clock, discover=options.discover
         )
+        signs, transport = signs_of(system), transport_for(options.access.protocol, tls)
+        self._checker = MemberChecker(signs, transport, self._clock, self._pace.poll_timeout_s) if signs else None
         others = self._machine.names.others
         self._client.know_others(others)
         self._registers = ReportedRegisters(options, self._worth_writing_to, self._outbox, self._clock, tls, others)
@@ -171,6 +176,8 @@ class Watch:
         """End everything."""
         await self._members.stop()
         await self._poller.stop()
+        if self._checker is not None:
+            await self._checker.stop()
         if self._scraper is not None:
             await self._scraper.stop()
         await self._registers.stop()
@@ -241,6 +248,8 @@ class Watch:
             self._outbox.put(NodePolled(poll))
             return
         poll = self._members.screen(poll)
+        if self._checker is not None:
+            poll = self._checker.attach(poll)
         facts = self._machine.apply(poll)
         now = self._clock()
         view = self._machine.view(now)
@@ -252,6 +261,8 @@ class Watch:
             if fact.kind is FactKind.LEADER_SERVING and view.write_endpoint is not None:
                 self._probe.nudge(view.write_endpoint)
         self._read_members(poll, view)
+        if self._checker is not None:
+            self._checker.start_if_due(poll, view, alert=self._mode.alert)
         if self._scraper is not None and poll.kind is PollKind.ANSWER:
             self._scraper.polled(poll.node, self._poller.poll_s, self._mode.alert)
         self._outbox.put(NodePolled(poll), at_once=bool(facts) or self._machine.changed)

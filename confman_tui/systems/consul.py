@@ -117,6 +117,7 @@ class Consul:
     progress_request = Request("GET", "/v1/agent/self")
     members_request = _SERVERS
     members_rejoin = True
+    signs = consul_health.SIGNS
     members_permission = "a token with operator:read"
     liveness_request = Request("GET", "/v1/operator/autopilot/health")
     failed_members = staticmethod(consul_health.failed_servers)

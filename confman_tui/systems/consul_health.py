@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Mapping
 from typing import Any, Final
 
-from confman_tui.systems.interface import line
+from confman_tui.systems.interface import Request, line
+from confman_tui.systems.members import Member, MemberList
+from confman_tui.systems.signs import Sign, Signs
 from confman_tui.systems.vitals import HealthLimits, HealthSeries, Limit, Vitals, unsigned
 
 SERIES: Final = HealthSeries(
@@ -29,3 +32,21 @@ def failed_servers(autopilot_health: bytes) -> tuple[str, ...]:
     """The IDs of the servers that are not alive according to gossip. Raises ValueError, KeyError or TypeError."""
     servers = json.loads(autopilot_health)["Servers"]
     return tuple(line(server["ID"]) for server in servers if server["SerfStatus"] != "alive")
+
+
+def _servers_in_status(body: bytes) -> MemberList:
+    """``/v1/agent/self`` has no node names, so the servers are called by their addresses."""
+    servers = _SERVER.findall(json.loads(body)["Stats"]["raft"]["latest_configuration"])
+    return MemberList(tuple(Member(line(id_), line(at), line(at), vote == "Voter") for vote, id_, at in servers))
+
+
+_SERVER: Final = re.compile(r"Suffrage:(\w+) ID:(\S+) Address:([^\s}]+)")
+SIGNS: Final = Signs(
+    # The catalog is filtered by a token's permissions, but never refused.
+    serves=Sign(
+        Request("GET", "/v1/catalog/node/bench-health-check?consistent"),
+        lambda code, _: {200: True, 500: False}.get(code),
+    ),
+    responds=Sign(Request("GET", "/v1/status/leader"), lambda code, _: code == 200),
+    members_in_status=_servers_in_status,
+)

@@ -122,6 +122,7 @@ class Etcd:
     status_request = Request("POST", "/v3/maintenance/status", b"{}", _JSON)
     members_request = Request("POST", "/v3/cluster/member/list", b"{}", _JSON)
     members_rejoin = False
+    signs = etcd_health.SIGNS
     members_permission = "a --user"
     metrics = Metrics(
         "/metrics",

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Mapping
 from typing import Any, Final
 
-from confman_tui.systems.interface import line
+from confman_tui.systems.interface import Request, line
+from confman_tui.systems.signs import DataHash, Sign, Signs
 from confman_tui.systems.vitals import Alarm, HealthLimits, HealthSeries, Limit, Vitals, unsigned
 
 SERIES: Final = HealthSeries(quota="etcd_server_quota_backend_bytes", peers="etcd_network_active_peers")
@@ -39,5 +41,36 @@ def vitals_of(status: Mapping[str, Any]) -> Vitals:
         db_bytes=unsigned(status.get("dbSize")),
         db_in_use_bytes=unsigned(status.get("dbSizeInUse")),
         quota_bytes=unsigned(status.get("dbSizeQuota")),
+        revision=unsigned(header.get("revision")) if isinstance(header := status.get("header"), dict) else None,
         alarms=tuple(Alarm(found[2], found[1] or "", found[2] in LIMITS.alarm_advice) for found in matches if found),
     )
+
+
+def _read_served(code: int, body: bytes) -> bool | None:
+    """etcd checks permissions after it has confirmed the read with a quorum, so a refusal is a success too. Its own
+    ``/health`` relies on that, but on 3.4 appends an entry to the log."""
+    if (code == 200 and b'"header"' in body) or b"user name is empty" in body or b"permission denied" in body:
+        return True
+    return False if code >= 500 and b"leader changed" not in body else None
+
+
+def _healthy(code: int, body: bytes) -> bool | None:
+    return code == 200 if b'"health"' in body and b"ALARM" not in body else None
+
+
+def _hash_of(body: bytes) -> tuple[int, int]:
+    response = dict(json.loads(body))
+    return int(response.get("compact_revision", 0)), int(response["hash"])
+
+
+_JSON: Final = {"Content-Type": "application/json"}
+_COUNT_UNUSED_KEY: Final = b'{"key":"YmVuY2gtaGVhbHRoLWNoZWNr","count_only":true}'
+"""The key is ``bench-health-check``."""
+SIGNS: Final = Signs(
+    serves=Sign(Request("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, _JSON), _read_served),
+    serves_without_status=Sign(Request("GET", "/health"), _healthy),
+    responds=Sign(Request("GET", "/version"), lambda code, body: code == 200 and b'"etcdserver"' in body),
+    data_hash=DataHash(
+        lambda revision: Request("POST", "/v3/maintenance/hashkv", b'{"revision":"%d"}' % revision, _JSON), _hash_of
+    ),
+)

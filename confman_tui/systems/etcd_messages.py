@@ -33,6 +33,7 @@ METHODS: Final = {
     "/v3/lease/leases": Method("Lease/LeaseLeases", "Leases"),
     "/v3/cluster/member/list": Method("Cluster/MemberList", "Members"),
     "/v3/maintenance/status": Method("Maintenance/Status", "Status"),
+    "/v3/maintenance/hashkv": Method("Maintenance/HashKV", "HashKV"),
     "/v3/maintenance/alarm": Method("Maintenance/Alarm", "Alarm"),
     "/v3/maintenance/transfer-leadership": Method("Maintenance/MoveLeader", "MoveLeader"),
     "/v3/auth/authenticate": Method("Auth/Authenticate", "Login"),
@@ -90,6 +91,8 @@ MESSAGES: Final = {
     "StatusResponse": "1 header Header, 2 version string, 3 dbSize int64, 4 leader uint64, 5 raftIndex uint64, "
     "6 raftTerm uint64, 7 raftAppliedIndex uint64, 8 errors string[], 9 dbSizeInUse int64, 10 isLearner bool, "
     "11 storageVersion string, 12 dbSizeQuota int64",
+    "HashKVRequest": "1 revision int64",
+    "HashKVResponse": "1 header Header, 2 hash uint64, 3 compact_revision int64",
     "Alarm": "1 memberID uint64, 2 alarm AlarmType",
     "AlarmRequest": "1 action AlarmAction, 2 memberID uint64, 3 alarm AlarmType",
     "AlarmResponse": "1 header Header, 2 alarms Alarm[]",

@@ -37,7 +37,7 @@ class Member:
     @property
     def label(self) -> str:
         """Its endpoint, or ``name@host:port`` if it is unlisted: not a URL, so that nothing can be sent there."""
-        return self.endpoint or (f"{self.name}@{self.address}" if self.address else self.name)
+        return self.endpoint or (f"{self.name}@{self.address}" if self.address not in ("", self.name) else self.name)
 
 
 @dataclass(frozen=True, slots=True)

@@ -28,6 +28,8 @@ class Vitals:
     db_in_use_bytes: int | None = None
     quota_bytes: int | None = None
     alarms: tuple[Alarm, ...] | None = None
+    revision: int | None = None
+    """Of its data: members with the same applied index must have the same."""
 
 
 @dataclass(frozen=True, slots=True)

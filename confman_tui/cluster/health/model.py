@@ -4,6 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import StrEnum
+from typing import Final
+
+SIGNS: Final = ("responds", "serves", "progresses", "connected", "agrees")
+"""The fields of `Evidence` that are true, false or unknown."""
 
 
 class Health(StrEnum):
@@ -11,9 +15,9 @@ class Health(StrEnum):
 
     HEALTHY = "healthy"
     DEGRADED = "degraded"
-    """It accepts writes, but a member is down or over a limit."""
+    """It accepts writes, but a member or a link does not work, or a limit is exceeded."""
     UNAVAILABLE = "unavailable"
-    """It accepts no writes."""
+    """It accepts no writes, or its members contradict each other."""
 
 
 class Role(StrEnum):
@@ -27,7 +31,7 @@ class Role(StrEnum):
     """It responds, but neither leads nor follows a working leader."""
     DOWN = "down"
     UNKNOWN = "unknown"
-    """It has no endpoint, so it is not observed."""
+    """It has no endpoint, or does not tell its status."""
     PROXY = "proxy"
     """An endpoint that forwards requests: a Consul client agent."""
     REMOVED = "removed"
@@ -62,6 +66,14 @@ class Problem(StrEnum):
     NOT_OBSERVED = "not_observed"
     MEMBERSHIP_UNKNOWN = "membership_unknown"
     NO_METRICS = "no_metrics"
+    NOT_SERVING = "not_serving"
+    MEMBER_STALLED = "member_stalled"
+    LINK_DOWN = "link_down"
+    SPLIT_BRAIN = "split_brain"
+    DATA_DIVERGED = "data_diverged"
+
+
+CONTRADICTIONS: Final = (Problem.SPLIT_BRAIN, Problem.DATA_DIVERGED)
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,6 +91,30 @@ class HealthFinding:
     def key(self) -> tuple[Problem, Severity, str]:
         """Identifies it over time, while the numbers in its text change."""
         return self.kind, self.severity, self.subject
+
+
+@dataclass(frozen=True, slots=True)
+class Evidence:
+    """What was observed of one member. None: unknown, which is neither up nor down."""
+
+    responds: bool | None = None
+    """Over any protocol that it has."""
+    serves: bool | None = None
+    """Whether a linearizable request through it succeeded."""
+    progresses: bool | None = None
+    """Whether its applied index follows the leader's commit index."""
+    connected: bool | None = None
+    """To each other voter that is not down."""
+    agrees: bool | None = None
+    """With the others, on the leader and the data."""
+    cut_from: tuple[str, ...] = ()
+    """The names of the voters to which its link is down."""
+    unconfirmed_links: tuple[str, ...] = ()
+    """The names of those for which a report is outstanding."""
+    conflict: tuple[Problem, str] | None = None
+    """The kind and the text of the contradiction in which it takes part."""
+    unobservable: tuple[str, ...] = SIGNS
+    """The `SIGNS` that this member does not offer. Its role stands in for them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,6 +145,29 @@ class MemberHealth:
     """Those that it raised."""
     error: str = ""
     """Why it is down or not ready."""
+    evidence: Evidence = Evidence()
+
+    @property
+    def works(self) -> bool | None:
+        """Whether a quorum can rely on it, links aside; None while a sign that it offers is unknown."""
+        evidence = self.evidence
+        signs = {sign: getattr(evidence, sign) for sign in SIGNS if sign != "connected"}
+        if self.role in (Role.DOWN, Role.NOT_READY, Role.REMOVED) or False in signs.values():
+            return False
+        observed = all(holds or sign in evidence.unobservable for sign, holds in signs.items())
+        return True if observed and self.role is not Role.UNKNOWN else None
+
+    @property
+    def shortfall(self) -> str:
+        """Why it is not known to work, to follow "is"; empty if it works."""
+        evidence = self.evidence
+        words = {"serves": "serving", "progresses": "applying the log", "agrees": "in agreement with the others"}
+        if self.role in (Role.DOWN, Role.NOT_READY, Role.REMOVED) and not evidence.conflict:
+            return self.role.replace("_", " ")
+        if failed := [text for sign, text in words.items() if getattr(evidence, sign) is False]:
+            return f"not {' and not '.join(failed)}"
+        unknown = [words[sign] for sign in words if not (getattr(evidence, sign) or sign in evidence.unobservable)]
+        return "" if self.works else f"not observed to be {' and '.join(unknown) or 'working'}"
 
     @property
     def quota_share(self) -> float | None:
@@ -127,8 +186,12 @@ class ClusterHealth:
     tolerates: int = 0
     """How many more voters may fail, counting only those that are known to work."""
     tolerates_at_most: int = 0
-    """The same if all voters that are not observed work."""
+    """The same if all voters and links that are not observed work."""
     commits_per_s: float | None = None
+    settled: bool = True
+    """False while evidence is outstanding that more observation will bring."""
+    data_not_compared: str = ""
+    """Why `status` did not compare the members' data."""
 
     @property
     def state(self) -> Health:
@@ -142,6 +205,21 @@ class ClusterHealth:
     def alarms(self) -> tuple[str, ...]:
         """Names of the active alarms."""
         return tuple(finding.subject for finding in self.findings if finding.kind is Problem.ALARM)
+
+    @property
+    def contradictions(self) -> tuple[HealthFinding, ...]:
+        """The findings that members contradict each other. Nothing may be written to such a cluster."""
+        return tuple(one for one in self.findings if one.kind in CONTRADICTIONS)
+
+    @property
+    def not_checked(self) -> tuple[str, ...]:
+        """The signs that are unknown, each with the voters concerned unless it is all that may work."""
+        voters = [member for member in self.members if member.endpoint and member.voter and member.works is not False]
+        unknown = {sign: [one.name for one in voters if getattr(one.evidence, sign) is None] for sign in SIGNS}
+        signs = [
+            f"{sign} ({', '.join(who)})" if len(who) < len(voters) else sign for sign, who in unknown.items() if who
+        ]
+        return (*signs, *filter(None, [self.data_not_compared]))
 
     def member(self, endpoint: str) -> MemberHealth | None:
         """The member at this endpoint."""

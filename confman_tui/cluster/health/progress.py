@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
+from math import inf
 from typing import Final
 
 RATE_OVER_S: Final = 0.9
@@ -31,6 +32,10 @@ class CommitCounter:
             if latest_at - at >= RATE_OVER_S:
                 return (latest - count) / (latest_at - at)
         return None
+
+    def passed_at(self, index: int) -> float:
+        """Return the time of the earliest reading above this index; infinite if there is none."""
+        return next((at for at, count in self._readings if count > index), inf)
 
     def lag_of(self, applied: int, read_at: float) -> int | None:
         """How far behind a member was that had applied this index at that time. What was committed after that

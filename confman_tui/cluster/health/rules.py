@@ -1,11 +1,11 @@
-"""Turns the members' values into findings."""
+"""The findings about alarms, limits, the setup, and what could not be checked."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
 from confman_tui.clients.metrics.health import MIN_FSYNCS
-from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Role, Severity
+from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Severity
 from confman_tui.cluster.membership import Membership
 from confman_tui.settings.values import size_words
 from confman_tui.systems.vitals import Alarm, HealthLimits, Limit
@@ -24,35 +24,9 @@ def check_alarms(
         )
 
 
-def check_quorum(members: Sequence[MemberHealth], quorum: int, *, has_leader: bool) -> Iterator[HealthFinding]:
-    """A leader that has lost its quorum claims to lead for a few more seconds, so the voters are counted first."""
-    voters = [member for member in members if member.voter]
-    down = sum(member.role is Role.DOWN for member in voters)
-    not_ready = sum(member.role is Role.NOT_READY for member in voters)
-    if not voters:
-        # An etcd learner lists no members, and keeps naming a leader that is gone.
-        text = "no voter is observed, so the quorum is unknown"
-        yield HealthFinding(Problem.NOT_OBSERVED, Severity.DEGRADED, text, "Add a voter to --nodes.")
-    elif len(voters) - down < quorum:
-        text = f"no quorum ({down} of {len(voters)} voters down, {quorum} needed)"
-        advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
-        yield HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
-    elif not has_leader or len(voters) - down - not_ready < quorum:
-        text = "no majority follows the leader" if has_leader else "no leader"
-        advice = "If no election succeeds within seconds, check that a majority runs and can reach each other."
-        yield HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, text, advice)
-
-
-def check_member(member: MemberHealth, limits: HealthLimits, *, has_leader: bool) -> Iterator[HealthFinding]:
-    """Whether it is up and within the system's limits."""
+def check_limits(member: MemberHealth, limits: HealthLimits) -> Iterator[HealthFinding]:
+    """Whether a member is within the system's limits."""
     name = member.name
-    if member.role is Role.DOWN:
-        advice = "Check its process, its log and the network. Restart or replace it before any maintenance."
-        yield HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, f"{name} is down ({member.error})", advice, name)
-    elif member.role is Role.NOT_READY and has_leader:
-        text = f"{name} is not ready ({member.error})"
-        advice = "Wait if it has just started. Otherwise check its connection to the other members."
-        yield HealthFinding(Problem.MEMBER_NOT_READY, Severity.DEGRADED, text, advice, name)
     if (limit := limits.lag_entries) and (severity := _exceeded(member.lag_entries, limit)):
         text = f"{name} is {member.lag_entries:,} entries behind (limit {limit.warning:,.0f})"
         yield HealthFinding(Problem.LAG, severity if member.voter else Severity.WARNING, text, limit.advice, name)

@@ -1,24 +1,35 @@
-"""Assesses a cluster's health from the polls and scrapes that are made anyway."""
+"""Collects the evidence about each member from polls, checks, scrapes and the load's successes."""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from math import inf
+from threading import RLock
 from typing import Final
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.health import rules
-from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role, Severity
+from confman_tui.cluster.health.agreement import Agreement
+from confman_tui.cluster.health.assessment import assess
+from confman_tui.cluster.health.model import SIGNS, ClusterHealth, Evidence, MemberHealth, Role
 from confman_tui.cluster.health.progress import CommitCounter
+from confman_tui.cluster.health.reports import DOUBT_S, STALE_S, Reports
 from confman_tui.cluster.membership import Member
-from confman_tui.cluster.states import NO_ANSWER_STATES, STATE_WORDS, ClusterView, NodeState, NodeView, Poll
+from confman_tui.cluster.states import (
+    FAILED_STATES,
+    NO_ANSWER_STATES,
+    STATE_WORDS,
+    ClusterView,
+    NodeState,
+    NodeView,
+    Poll,
+)
 from confman_tui.systems.interface import line
-from confman_tui.systems.vitals import Alarm, HealthLimits, Vitals
+from confman_tui.systems.vitals import Alarm, HealthLimits
 
-STALE_S: Final = 30.0
-"""Metrics older than this are no longer shown."""
 _ROLES: Final = {
     **dict.fromkeys(NO_ANSWER_STATES, Role.DOWN),
     NodeState.UNKNOWN: Role.UNKNOWN,
@@ -30,96 +41,127 @@ _ROLES: Final = {
 }
 
 
-@dataclass(slots=True)
-class _Reports:
-    """The latest data from one endpoint."""
-
-    name: str = ""
-    """Of the member that it was last seen to be."""
-    vitals: Vitals = field(default_factory=Vitals)
-    vitals_at: float = -inf
-    metrics: HealthMetrics = field(default_factory=HealthMetrics)
-    metrics_at: float = -inf
-    metrics_hint: str = ""
-    live_peers: tuple[str, ...] = ()
-    live_peers_at: float = -inf
-    commits: CommitCounter = field(default_factory=CommitCounter)
-
-
 class HealthTracker:
-    """Collects what the endpoints report. Only `assess` does any real work."""
+    """Thread-safe. Only `assess` does any real work."""
 
-    def __init__(self, limits: HealthLimits) -> None:
+    def __init__(self, limits: HealthLimits, *, checks: bool = False, links: bool = False) -> None:
+        """``checks``: whether polls carry a `MemberCheck`. ``links``: whether scrapes list the connected peers."""
+        self.cut_links: Callable[[], Iterable[tuple[str, str]]] = tuple
+        """Returns the pairs of endpoints whose link our own fault has cut, whatever the members report."""
+        self.agreement = Agreement()
         self._limits = limits
-        self._reports: defaultdict[str, _Reports] = defaultdict(_Reports)
+        self._checks, self._links = checks, links
+        self._reports: defaultdict[str, Reports] = defaultdict(Reports)
         self._alarms: tuple[Alarm, ...] = ()
+        self._lock = RLock()
 
     def take_poll(self, poll: Poll) -> bool:
-        """Returns whether the endpoint reports other alarms than before."""
-        if poll.vitals is None:
-            return False
-        reports = self._reports[poll.node]
-        before, reports.vitals, reports.vitals_at = reports.vitals, poll.vitals, poll.sent
-        if poll.vitals.commit_index is not None:
-            reports.commits.add(poll.answered, poll.vitals.commit_index)
-        return set(before.alarms or ()) != set(poll.vitals.alarms or ())
+        """Returns whether the endpoint reports other alarms than before, or its check has another result."""
+        with self._lock:
+            reports = self._reports[poll.node]
+            alarms, served = set(reports.vitals.alarms or ()), reports.check.serves
+            reports.take_poll(poll)
+            return alarms != set(reports.vitals.alarms or ()) or served != reports.check.serves
 
     def take_scrape(self, scrape: NodeScrape) -> None:
         """Take a scrape, successful or not."""
-        reports = self._reports[scrape.node]
-        reports.metrics_hint = scrape.hint
-        if scrape.health is not None:
-            reports.metrics, reports.metrics_at = scrape.health, scrape.at
-            if scrape.health.commits is not None:
-                reports.commits.add(scrape.at, scrape.health.commits)
-            if scrape.health.live_peers is not None:
-                self.take_live_peers(scrape.node, scrape.health.live_peers, scrape.at)
+        with self._lock:
+            self._reports[scrape.node].take_scrape(scrape)
+
+    def take_successes(self, sent: Mapping[str, float]) -> None:
+        """Note, by endpoint, when the latest acknowledged write was sent."""
+        with self._lock:
+            for endpoint in sent.keys() & self._reports.keys():
+                self._reports[endpoint].served_at = max(self._reports[endpoint].served_at, sent[endpoint])
 
     def take_live_peers(self, endpoint: str, member_ids: tuple[str, ...], at: float) -> None:
         """Note which members an endpoint is in contact with: the only evidence about unlisted members."""
-        reports = self._reports[endpoint]
-        reports.live_peers, reports.live_peers_at = member_ids, at
+        with self._lock:
+            reports = self._reports[endpoint]
+            reports.live_peers, reports.live_peers_at = member_ids, at
+
+    def revision_of(self, endpoint: str) -> int | None:
+        """Return the revision in the endpoint's latest status."""
+        with self._lock:
+            return self._reports[endpoint].vitals.revision
 
     def assess(self, view: ClusterView) -> ClusterHealth:
         """The health at the time of this view."""
-        membership, has_leader = view.membership, view.leader is not None
-        up = [self._reports[node.node] for node in view.nodes if _role(node) not in (Role.DOWN, Role.REMOVED)]
-        if up:  # losing sight of the cluster does not clear its alarms
-            self._alarms = tuple({alarm for reports in up for alarm in reports.vitals.alarms or ()})
-        ahead = max(up, key=lambda reports: reports.vitals.commit_index or 0, default=_Reports())
-        commits = self._reports.get(view.leader or "", ahead).commits
-        for url, name in short_names([node.node for node in view.nodes]).items():
-            member, reports = membership.member(url), self._reports[url]
-            reports.name = _name(member, view) if member is not None and membership.reported else reports.name or name
-        members = [self._listed(node, view, commits) for node in view.nodes]
-        members += [self._unlisted(member, view, up) for member in membership.unlisted]
-        hints = {url: reports.metrics_hint for url, reports in self._reports.items() if reports.metrics_hint}
-        findings = [
-            *rules.check_alarms(self._alarms, members, self._limits),
-            *rules.check_quorum(members, membership.quorum, has_leader=has_leader),
-            *(found for one in members for found in rules.check_member(one, self._limits, has_leader=has_leader)),
-            *rules.check_setup(members, membership),
-            *rules.blind_spots(members, membership, hints),
-        ]
-        roles = [member.role for member in members if member.voter]
-        spare = roles.count(Role.LEADER) + roles.count(Role.FOLLOWER) - membership.quorum
-        return ClusterHealth(
-            at=view.at,
-            members=tuple(members),
-            findings=tuple(sorted(findings, key=lambda finding: list(Severity).index(finding.severity))),
-            tolerates=max(0, spare) * has_leader,
-            tolerates_at_most=max(0, spare + roles.count(Role.UNKNOWN)) * has_leader,
-            commits_per_s=commits.rate() if has_leader else None,
+        with self._lock:
+            membership, has_leader = view.membership, view.leader is not None
+            up = [self._reports[node.node] for node in view.nodes if node.state not in NO_ANSWER_STATES]
+            if up:  # losing sight of the cluster does not clear its alarms
+                self._alarms = tuple({alarm for reports in up for alarm in reports.vitals.alarms or ()})
+            ahead = max(up, key=lambda reports: reports.vitals.commit_index or 0, default=Reports())
+            commits = (self._reports[view.leader or ""] if view.leader in view.ready else ahead).commits
+            served, awaited = self._service(view)
+            members = self._members(view, up, commits, served or awaited)
+            hints = {url: reports.metrics_hint for url, reports in self._reports.items() if reports.metrics_hint}
+            findings = [
+                *rules.check_alarms(self._alarms, members, self._limits),
+                *(finding for member in members for finding in rules.check_limits(member, self._limits)),
+                *rules.check_setup(members, membership),
+                *rules.blind_spots(members, membership, hints),
+            ]
+        health = assess(view.at, members, has_leader=has_leader, may_serve=served or awaited, other_findings=findings)
+        outstanding = any(
+            member.endpoint and ((member.works is None and not member.error) or member.evidence.unconfirmed_links)
+            for member in members
+        )
+        return replace(
+            health, commits_per_s=commits.rate() if has_leader else None, settled=not (outstanding or awaited)
         )
 
+    def _service(self, view: ClusterView) -> tuple[bool, bool]:
+        """While we can't reach some node: whether a request has succeeded since the view last changed, and whether the
+        first check is still awaited."""
+        if not any(node.state in FAILED_STATES for node in view.nodes):
+            return False, False
+        reports = [self._reports[node.node] for node in view.nodes]
+        since = max(view.changed_at, view.at - STALE_S)
+        served = any(one.served_at >= max((since, *one.failed_checks)) for one in reports)
+        asked = [self._reports[one.node] for one in view.nodes if one.ready or one.state is NodeState.SILENT]
+        recent = self._checks and view.at - max((since, *(one.failing_since for one in reports))) < DOUBT_S
+        return served, recent and not served and any(one.check.at < view.changed_at for one in asked)
+
+    def _members(
+        self, view: ClusterView, up: Sequence[Reports], commits: CommitCounter, may_serve: bool
+    ) -> list[MemberHealth]:
+        for url, name in short_names([node.node for node in view.nodes]).items():
+            member, reports = view.membership.member(url), self._reports[url]
+            reports.name = _name(member, view) if member and view.membership.reported else reports.name or name
+        conflicts, suspects = self.agreement.compare([self._reports[node.node] for node in view.nodes], view.at)
+        members = []
+        for node in view.nodes:
+            follows_unreachable = may_serve and node.state is NodeState.FOLLOWER_OF_DEAD
+            listed = self._listed(
+                replace(node, state=NodeState.FOLLOWER) if follows_unreachable else node, view, commits
+            )
+            conflict = conflicts.get(listed.name)
+            follows = node.state not in NO_ANSWER_STATES and listed.role is not Role.NOT_READY
+            agrees = False if conflict else (follows and listed.name not in suspects) or None
+            members.append(replace(listed, evidence=replace(listed.evidence, agrees=agrees, conflict=conflict)))
+        members += [self._unlisted(member, view, up, members) for member in view.membership.unlisted]
+        voters = [member for member in members if member.voter and member.role is not Role.DOWN]
+        cut = {frozenset(pair) for pair in self.cut_links()}
+        return [self._with_links(one, voters, cut, view.at) if one in voters else one for one in members]
+
     def _listed(self, node: NodeView, view: ClusterView, commits: CommitCounter) -> MemberHealth:
-        reports, member, role = self._reports[node.node], view.membership.member(node.node), _role(node)
-        error = _error(node) if role in (Role.DOWN, Role.NOT_READY) else ""
+        reports, member = self._reports[node.node], view.membership.member(node.node)
+        role, error, responds = self._state(node, view)
         voter, member_id = (member.voter, member.id) if member is not None else (False, "")
-        known = MemberHealth(reports.name, node.node, role, voter, member_id, error=error)
-        if role in (Role.DOWN, Role.REMOVED):
-            return replace(known, alarms=self._alarms_of(member) or None)
         vitals, applied = reports.vitals, reports.vitals.applied_index
+        has_status = node.state not in NO_ANSWER_STATES
+        offered = {"serves": self._checks and role is not Role.LEARNER, "progresses": applied is not None}
+        evidence = Evidence(
+            responds,
+            reports.serves(view.at, view.leader_since or -inf) if responds else None,
+            reports.progresses(commits) if has_status else None,
+            unobservable=tuple(sign for sign, is_offered in offered.items() if not is_offered),
+        )
+        known = MemberHealth(reports.name, node.node, role, voter, member_id, error=error, evidence=evidence)
+        if not has_status:
+            return replace(known, alarms=self._alarms_of(member) or None)
         metrics = reports.metrics if view.at - reports.metrics_at < STALE_S else HealthMetrics()
         return replace(
             known,
@@ -136,18 +178,63 @@ class HealthTracker:
             alarms=None if vitals.alarms is None else self._alarms_of(member),
         )
 
-    def _unlisted(self, member: Member, view: ClusterView, up: list[_Reports]) -> MemberHealth:
+    def _state(self, node: NodeView, view: ClusterView) -> tuple[Role, str, bool | None]:
+        """Return a node's role, what is wrong with its status, and whether it responds."""
+        role = _ROLES.get(node.state, Role.NOT_READY)
+        if role is Role.NOT_READY:
+            return role, _error(node), True
+        if role is not Role.DOWN:
+            return role, "", role not in (Role.UNKNOWN, Role.REMOVED) or None
+        leads, reports = node.node == view.leader, self._reports[node.node]
+        responds = node.state is NodeState.SILENT and self._checks and reports.responds_without_status()
+        if responds is False:
+            return Role.LEADER if leads else role, _error(node), False
+        return (
+            Role.LEADER if leads else Role.UNKNOWN,
+            "it responds, but its status request hangs" * bool(responds),
+            responds,
+        )
+
+    def _unlisted(
+        self, member: Member, view: ClusterView, up: Sequence[Reports], listed: Sequence[MemberHealth]
+    ) -> MemberHealth:
         """A missing connection shows that it is down. An open one shows nothing: a frozen process keeps it."""
         contacts = [reports.live_peers for reports in up if view.at - reports.live_peers_at < STALE_S]
-        role, error = Role.UNKNOWN, ""
+        role, error, evidence = Role.UNKNOWN, "", Evidence()
         if member.label == view.leader:
             role = Role.LEADER
+            if self._checks:
+                served = any(one.evidence.serves for one in listed) or None
+                evidence = Evidence(serves=served, unobservable=tuple(sign for sign in SIGNS if sign != "serves"))
         elif contacts and not any(member.id in peers for peers in contacts):
             role, error = Role.DOWN, "no contact with its peers"
         elif not member.voter:
             role = Role.LEARNER
-        alarms = self._alarms_of(member) or None
-        return MemberHealth(_name(member, view), None, role, member.voter, member.id, alarms=alarms, error=error)
+        name, alarms = _name(member, view), self._alarms_of(member) or None
+        return MemberHealth(name, None, role, member.voter, member.id, alarms=alarms, error=error, evidence=evidence)
+
+    def _with_links(
+        self, member: MemberHealth, voters: Sequence[MemberHealth], cut: set[frozenset[str]], now: float
+    ) -> MemberHealth:
+        links, awaited = {}, []
+        for peer in (voter for voter in voters if voter is not member):
+            ends = [(one, self._reports.get(one.endpoint or "", Reports(scraped=True))) for one in (member, peer)]
+            said = [
+                (own.reaches(other.id, now, others.failed_at), own.missed_s(other.id, others.failed_at))
+                for (_, own), (other, others) in (ends, ends[::-1])
+                if other.id and other.id != other.endpoint  # without a member list, the IDs are not known
+            ]
+            missed_s = [seconds for reaches, seconds in said if reaches is False]
+            if {member.endpoint, peer.endpoint} in cut or max(missed_s, default=0.0) >= DOUBT_S:
+                links[peer.name] = False
+            elif not missed_s and any(reaches for reaches, _ in said):
+                links[peer.name] = True
+            elif self._links and said and any(not one.scraped or one.peers_since < inf for _, one in ends):
+                awaited += [peer.name] * (False not in (member.works, peer.works) and not (member.error or peer.error))
+        cut_from = tuple(name for name, is_up in links.items() if not is_up)
+        connected = False if cut_from else len(links) == len(voters) - 1 or None
+        evidence = replace(member.evidence, connected=connected, cut_from=cut_from, unconfirmed_links=tuple(awaited))
+        return replace(member, evidence=evidence)
 
     def _alarms_of(self, member: Member | None) -> tuple[str, ...]:
         return tuple(sorted(alarm.name for alarm in self._alarms if member and alarm.raft_id == member.raft_id))
@@ -163,7 +250,3 @@ def _error(node: NodeView) -> str:
     if node.state is NodeState.NOT_READY:
         return "it has no vote" if node.names_leader else "it knows no leader"
     return line(node.detail or STATE_WORDS[node.state], 200)
-
-
-def _role(node: NodeView) -> Role:
-    return _ROLES.get(node.state, Role.NOT_READY)

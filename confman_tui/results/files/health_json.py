@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth
+from confman_tui.cluster.health.model import SIGNS, ClusterHealth, HealthFinding, MemberHealth
 from confman_tui.results.formatting import rounded
 
 
@@ -17,6 +17,7 @@ def health_document(health: ClusterHealth) -> dict[str, Any]:
         "alarms": list(health.alarms),
         "members": [_member_document(member) for member in health.members],
         "findings": [health_finding_document(finding) for finding in health.findings],
+        "not_checked": list(health.not_checked),
     }
 
 
@@ -47,5 +48,6 @@ def _member_document(member: MemberHealth) -> dict[str, Any]:
         "fsync_p99_ms": rounded(member.fsync_p99_ms, 3),
         "latency_ms": rounded(member.latency_ms, 3),
         "alarms": None if member.alarms is None else list(member.alarms),
+        "evidence": {sign: getattr(member.evidence, sign) for sign in SIGNS},
         "error": member.error or None,
     }

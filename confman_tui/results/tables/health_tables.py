@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from confman_tui.cluster.health.model import ClusterHealth, Health, MemberHealth, Role, Severity
+from confman_tui.cluster.health.model import SIGNS, ClusterHealth, Health, MemberHealth, Problem, Role, Severity
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.results.formatting import NOTHING, clock_time, sensible, short_node, short_seconds
 from confman_tui.results.tables.model import Table, Tone
@@ -23,14 +23,22 @@ def health_headline(health: ClusterHealth) -> str:
     """``healthy: 3 of 3 voters up, tolerates 1 more failure``."""
     if health.state is Health.UNAVAILABLE:
         return f"{health.state}: {health.findings[0].text}"
-    roles = [member.role for member in health.members if member.voter]
-    voters = f"{roles.count(Role.LEADER) + roles.count(Role.FOLLOWER)} of {len(roles)} voters up"
-    unknown = f", {roles.count(Role.UNKNOWN)} not observed" if Role.UNKNOWN in roles else ""
+    works = [member.works for member in health.members if member.voter]
+    voters = f"{works.count(True)} of {len(works)} voters up"
+    if _size_unknown(health):
+        voters = f"{works.count(True)} up, cluster size unknown"
+    unknown = f", {works.count(None)} not observed" if None in works else ""
     return f"{health.state}: {voters}{unknown}, {tolerance_text(health)}"
+
+
+def _size_unknown(health: ClusterHealth) -> bool:
+    return any(finding.kind is Problem.MEMBERSHIP_UNKNOWN for finding in health.findings)
 
 
 def tolerance_text(health: ClusterHealth) -> str:
     """``tolerates 1 more failure``; an upper bound if some voters are not observed."""
+    if _size_unknown(health):
+        return "failure tolerance unknown"
     count = health.tolerates_at_most
     return f"tolerates {'at most ' * (count > health.tolerates)}{count} more failure{'s' * (count != 1)}"
 
@@ -43,6 +51,12 @@ def database_text(member: MemberHealth) -> str:
     return size_words(member.db_bytes) + quota
 
 
+def _checks_text(member: MemberHealth) -> str:
+    """``ok``, or the signs that are false."""
+    failed = [sign for sign in SIGNS if getattr(member.evidence, sign) is False]
+    return f"failed: {', '.join(failed)}" if failed else "ok" * bool(member.works and member.evidence.serves)
+
+
 def _ms(value: float | None) -> str:
     return "" if value is None else f"{sensible(value)} ms"
 
@@ -51,6 +65,7 @@ _TEXT_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
     "member": lambda member: member.name,
     "endpoint": lambda member: short_node(member.endpoint),
     "role": lambda member: member.role.replace("_", " "),
+    "checks": _checks_text,
     "version": lambda member: member.version,
 }
 _COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
@@ -79,7 +94,7 @@ def members_table(health: ClusterHealth, title: str = "") -> Table:
 
 
 def _tone(member: MemberHealth, health: ClusterHealth) -> Tone:
-    if member.role is Role.DOWN or member.alarms:
+    if member.role is Role.DOWN or member.alarms or member.evidence.conflict:
         return "bad"
     if member.role is Role.NOT_READY or any(finding.subject == member.name for finding in health.findings):
         return "warn"
@@ -89,6 +104,8 @@ def _tone(member: MemberHealth, health: ClusterHealth) -> Tone:
 def findings_table(health: ClusterHealth) -> Table:
     """Each current finding with what to do."""
     pairs = [(one.severity, f"{one.text}. {one.advice}", SEVERITY_TONES[one.severity]) for one in health.findings]
+    if health.not_checked:
+        pairs.append((Severity.INFO, f"not checked: {'; '.join(health.not_checked)}.", "plain"))
     return Table.of_pairs("", *pairs)
 
 

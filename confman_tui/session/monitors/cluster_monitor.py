@@ -18,6 +18,7 @@ from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import Drained
 from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.member_changes import changes
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.metrics.history import MetricsHistory
@@ -44,6 +45,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems import SYSTEMS
+from confman_tui.systems.signs import signs_of
 
 DRAIN_S = 0.2
 """Seconds between two drains of the stream of writes while the watch is alert or there is no run."""
@@ -53,6 +55,8 @@ GAUGE_S = 1.0
 """Seconds between two events about an unchanged view, whose latencies always change."""
 ALERT_WITHIN_S = 0.3
 """Longest delay of a fault while the watch becomes alert, so that the moment before it is known precisely."""
+SETTLE_WITHIN_S = 8.0
+"""Enough for two checks to time out, or for an applied index to stand still for too long."""
 LAG_S, CALM_LAG_S = 0.25, 0.5
 """Interval of the timer that measures this loop's lag; in a calm run it is `CALM_DRAIN_S`."""
 
@@ -126,7 +130,9 @@ class Monitor:
         self.book = HistoryRecorder(write_times, self._on_load_trouble)
         self.pace = options.pace
         self.metrics = MetricsHistory()
-        self.health = HealthMonitor(self.facts.limits, emit)
+        system = SYSTEMS[options.access.system]
+        links = options.metrics and bool(system.metrics.health.peers)
+        self.health = HealthMonitor(self.facts.limits, emit, checks=signs_of(system) is not None, links=links)
         self.observer = Observer(
             options,
             self.book,
@@ -267,6 +273,19 @@ class Monitor:
         """Wait until each node was polled once, or the deadline has passed."""
         await self.wait_for(lambda view: all(node.state is not NodeState.UNKNOWN for node in view.nodes), deadline_s)
 
+    async def settled_health(self, stopped: Callable[[], bool] = bool) -> ClusterHealth:
+        """Return the health once no evidence is outstanding, at the latest after some seconds or a stop."""
+        began = self._clock()
+
+        def is_settled(view: ClusterView) -> bool:
+            settled = self.health.tracker.assess(view).settled
+            if not settled and view.at - began > GAUGE_S:
+                self.observer.sign("evidence about a member is outstanding")
+            return settled or stopped()
+
+        await self.wait_for(is_settled, SETTLE_WITHIN_S + 3 * self.pace.poll_timeout_s)
+        return self.health.refresh(self.view)
+
     def refuse_foreign(self) -> None:
         """Raise ClusterError if a node's certificate is not accepted, or if its answers are not Confman's."""
         for url, why in self._untrusted.items():
@@ -334,6 +353,7 @@ class Monitor:
     def drain(self) -> None:
         """Drain the stream of writes and emit the results."""
         drained = self.book.drain(self._clock())
+        self.health.tracker.take_successes({node: sent for node, (sent, _) in self.book.stream.latest.items()})
         was_open = self.open_window
         self.open_window = drained.open_window
         if drained.counts or drained.open_window is not None or was_open is not None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from math import inf
+
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import ClusterView, NodeState, Poll
@@ -9,6 +11,7 @@ from confman_tui.session.events import HealthChanged, Sink
 from confman_tui.systems.vitals import HealthLimits
 
 EVERY_S = 1.0
+UNSETTLED_EVERY_S = 0.25
 UNDER_LOAD_EVERY_S = 5.0
 """During an undisturbed run, where any work on this thread delays the load's requests."""
 
@@ -16,19 +19,24 @@ UNDER_LOAD_EVERY_S = 5.0
 class HealthMonitor:
     """Used on the session's loop."""
 
-    def __init__(self, limits: HealthLimits, emit: Sink) -> None:
-        self.tracker = HealthTracker(limits)
+    def __init__(self, limits: HealthLimits, emit: Sink, *, checks: bool = False, links: bool = False) -> None:
+        """See `HealthTracker`."""
+        self.tracker = HealthTracker(limits, checks=checks, links=links)
+        self._first_poll_at = inf
         self.current: ClusterHealth | None = None
-        """None until every endpoint has been polled."""
+        """None until every endpoint has been polled, and its first checks have had a moment."""
         self._emit = emit
 
     def on_poll(self, poll: Poll, view: ClusterView, *, view_changed: bool, under_load: bool) -> None:
         """Take a poll and the view that results from it."""
         urgent = self.tracker.take_poll(poll) or view_changed
         if self.current is None:
+            self._first_poll_at = min(self._first_poll_at, view.at)
             due = all(node.state is not NodeState.UNKNOWN for node in view.nodes)
+            due = due and (view.at - self._first_poll_at >= EVERY_S or self.tracker.assess(view).settled)
         else:
-            due = urgent or view.at - self.current.at >= (UNDER_LOAD_EVERY_S if under_load else EVERY_S)
+            every_s = UNSETTLED_EVERY_S if not self.current.settled else UNDER_LOAD_EVERY_S if under_load else EVERY_S
+            due = urgent or view.at - self.current.at >= every_s
         if due:
             self.refresh(view)
 
@@ -46,4 +54,4 @@ class HealthMonitor:
 
 
 def _outline(health: ClusterHealth) -> list[object]:
-    return [(member.name, member.role, member.voter) for member in health.members]
+    return [*((member.name, member.role, member.voter, member.works) for member in health.members), health.tolerates]

@@ -32,7 +32,7 @@ async def print_status(session: Session, show: Callable[[CommandOutput], None]) 
     if session.interrupted:
         return
     view = cluster.monitor.view
-    responds = any(node.state not in NO_ANSWER_STATES for node in view.nodes)
+    responds = any(member.evidence.responds for member in health.members)
     about = {"system": cluster.found.title if responds else None, "cluster_id": view.membership.cluster_id or None}
     width = get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
     document = {"at": iso(health.at), **about, **health_document(health)}
@@ -60,7 +60,7 @@ async def _observe(session: Session, cluster: Connection) -> ClusterHealth:
 
     await monitor.wait_for(complete, 2 * SETTLE_S + 4 * settings.poll_timeout_s)
     await UnlistedMembers().check(cluster)
-    return monitor.health.refresh(monitor.view)
+    return await monitor.settled_health(lambda: session.interrupted)
 
 
 def status_text(health: ClusterHealth, width: int) -> str:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 
-from confman_tui.cluster.health.model import Problem, Severity
+from confman_tui.cluster.health.model import CONTRADICTIONS, Problem, Severity
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
 from confman_tui.cluster.watched import Watched
 from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_OK, EXIT_THRESHOLD, EXIT_UNHEALTHY, ExitReason
@@ -88,8 +88,8 @@ class WatchSession(Session):
         return in_order((*self._broken(), *self._health_reasons()))
 
     def _health_reasons(self) -> Iterator[ExitReason]:
-        """An alarm that blocked writes fails the watch. Whatever else made the cluster unhealthy is a warning, except
-        for the steps of an election that has ended."""
+        """An alarm that blocked writes fails the watch, as do members that contradict each other. Whatever else made
+        the cluster unhealthy is a warning, except for the steps of an election that has ended."""
         for seen in self.watched.health.seen:
             finding, word = seen.finding, seen.finding.kind.replace("_", " ")
             brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
@@ -97,6 +97,8 @@ class WatchSession(Session):
             text = finding.text + ", since cleared" * (not seen.active)
             if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
                 yield ExitReason(EXIT_UNHEALTHY, text, f"{finding.subject} alarm")
+            elif finding.kind in CONTRADICTIONS:
+                yield ExitReason(EXIT_UNHEALTHY, text, word)
             elif finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not passing:
                 yield ExitReason(EXIT_OK, text, word)
 

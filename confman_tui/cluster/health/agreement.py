@@ -1,0 +1,77 @@
+"""Finds members that contradict each other on the leader or the data. Pure."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from itertools import combinations
+
+from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.health.reports import DOUBT_S, Reports
+
+Conflict = tuple[Problem, str]
+
+
+class Agreement:
+    """Remembers diverged data until the members are seen to agree again: under load they can't be compared."""
+
+    def __init__(self) -> None:
+        self.hashes: Mapping[str, int] = {}
+        """By member name, of the data at one revision."""
+        self._revisions: dict[tuple[str, str], tuple[int | None, int | None, int | None]] = {}
+        """By pair of member names: an applied index, and their different revisions at it."""
+
+    def compare(self, members: Sequence[Reports], now: float) -> tuple[dict[str, Conflict], set[str]]:
+        """Return the conflicts by member name, and the members whose difference may be only momentary."""
+        suspects: set[str] = set()
+        split: set[str] = set()
+        names = {member.name for member in members}
+        self._revisions = {pair: seen for pair, seen in self._revisions.items() if names.issuperset(pair)}
+        responding = [one for one in members if one.poll is not None and one.poll.leader and not one.poll.proxy]
+        for one, other in combinations(responding, 2):
+            pair = one.name, other.name
+            assert one.poll is not None
+            assert other.poll is not None
+            if one.poll.leader != other.poll.leader:
+                # In one cluster, no read can succeed through a leader after its successor was elected.
+                since = max(one.named_since, other.named_since)
+                if min(one.served_at, other.served_at) > since + DOUBT_S:
+                    split.update(pair)
+                elif all(member.serves(now, since) for member in (one, other)):
+                    suspects.update(pair)
+            elif one.vitals.applied_index == other.vitals.applied_index:
+                # A status reads the two numbers one after the other, so they count only once they stand still.
+                still_s = min(member.vitals_at - member.applied_since for member in (one, other))
+                if one.vitals.revision == other.vitals.revision:
+                    if still_s > 0:
+                        self._revisions.pop(pair, None)
+                elif still_s >= DOUBT_S:
+                    self._revisions[pair] = one.vitals.applied_index, one.vitals.revision, other.vitals.revision
+                elif still_s > 0:
+                    suspects.update(pair)
+        return self._diverged() | _split([one for one in responding if one.name in split]), suspects
+
+    def _diverged(self) -> dict[str, Conflict]:
+        pairs = {
+            pair: f"revisions {one} and {other} at applied index {index}"
+            for pair, (index, one, other) in self._revisions.items()
+        }
+        for first, second in combinations(self.hashes, 2):
+            if self.hashes[first] != self.hashes[second]:
+                pairs.setdefault((first, second), "different hashes at one revision")
+        if not pairs:
+            return {}
+        counts = Counter(name for pair in pairs for name in pair)
+        odd = [name for name, count in counts.items() if count == max(counts.values())]
+        others = ", ".join(name for name in counts if name not in odd) or "each other"
+        text = f"the data of {', '.join(odd)} has diverged from {others} ({next(iter(pairs.values()))})"
+        return dict.fromkeys(odd, (Problem.DATA_DIVERGED, text))
+
+
+def _split(members: Sequence[Reports]) -> dict[str, Conflict]:
+    halves: dict[str | None, list[str]] = {}
+    for member in members:
+        halves.setdefault(member.poll.leader if member.poll else None, []).append(member.name)
+    listed = " and ".join(f"({', '.join(names)})" for names in halves.values())
+    text = f"split brain: {listed} serve as separate clusters, each with its own leader"
+    return {member.name: (Problem.SPLIT_BRAIN, text) for member in members}

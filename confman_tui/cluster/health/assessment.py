@@ -1,0 +1,142 @@
+"""From the evidence about each member to the cluster's health, its failure tolerance and the findings. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from functools import cache
+from itertools import combinations
+from typing import Final
+
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Problem, Role, Severity
+from confman_tui.core.quorum import quorum_of
+
+_EXACT_UP_TO: Final = 9
+"""With more voters than this, one with a broken link counts as failed: the exact search is exponential."""
+
+
+def assess(
+    at: float,
+    members: Sequence[MemberHealth],
+    *,
+    has_leader: bool,
+    may_serve: bool = False,
+    other_findings: Iterable[HealthFinding] = (),
+) -> ClusterHealth:
+    """Return the health that the members' evidence shows.
+
+    Args:
+        at: the time of the evidence.
+        members: all of them, with or without an endpoint.
+        has_leader: whether one is known.
+        may_serve: whether a request has succeeded since the members' states last changed, or the first one is still
+            under way. Members that we can't reach are then no evidence of an outage.
+        other_findings: about alarms, limits and the setup.
+    """
+    failures = [*_contradictions(members), *_outage(members, has_leader, may_serve)]
+    findings = [
+        *failures,
+        *(finding for member in members for finding in _member_findings(member, has_leader)),
+        *(_broken_links(members) if has_leader else ()),
+        *other_findings,
+    ]
+    operating = has_leader and not failures
+    return ClusterHealth(
+        at,
+        tuple(members),
+        tuple(sorted(findings, key=lambda one: (list(Severity).index(one.severity), one.kind is not Problem.ALARM))),
+        tolerates=max(0, spare_failures(members)) * operating,
+        tolerates_at_most=max(0, spare_failures(members, optimistic=True)) * operating,
+    )
+
+
+def spare_failures(members: Sequence[MemberHealth], without: Collection[str] = (), *, optimistic: bool = False) -> int:
+    """Return how many voters may fail, whichever they are, so that a quorum is left whose members all work and reach
+    each other; -1 if there is no such quorum now.
+
+    Fewer links can be enough for Raft, but not if the only member that reaches the others has the shortest log.
+
+    Args:
+        members: all of them.
+        without: the names of those that count as failed already.
+        optimistic: whether what is unknown counts as working.
+    """
+    quorum = quorum_of(sum(member.voter for member in members))
+    working = [one for one in members if one.voter and (one.works is not False if optimistic else one.works)]
+    names = frozenset(member.name for member in working).difference(without)
+    broken = {
+        frozenset((member.name, peer))
+        for member in working
+        for peer in (*member.evidence.cut_from, *(() if optimistic else member.evidence.unconfirmed_links))
+        if {member.name, peer} <= names
+    }
+    if not broken or len(names) > _EXACT_UP_TO:
+        return max(-1, len(names.difference(*broken)) - quorum)
+    quorums = [set(group) for group in combinations(names, quorum) if not any(link <= set(group) for link in broken)]
+
+    @cache
+    def spare(left: frozenset[str]) -> int:
+        intact = next((group for group in quorums if group <= left), None)
+        return -1 if intact is None else 1 + min(spare(left - {name}) for name in intact)
+
+    return spare(names)
+
+
+def _contradictions(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
+    advice = {
+        Problem.SPLIT_BRAIN: "Stop the clients' writes, and keep one half: wipe the other's members and add them anew.",
+        Problem.DATA_DIVERGED: "Remove the member whose data is wrong, wipe its data directory, and add it anew.",
+    }
+    for kind, text in dict.fromkeys(filter(None, (member.evidence.conflict for member in members))):
+        yield HealthFinding(kind, Severity.CRITICAL, text, advice[kind])
+
+
+def _outage(members: Sequence[MemberHealth], has_leader: bool, may_serve: bool) -> Iterator[HealthFinding]:
+    """A leader that has lost its quorum claims to lead for a few more seconds, so the voters are counted first."""
+    voters = [member for member in members if member.voter]
+    quorum, down = quorum_of(len(voters)), sum(member.role is Role.DOWN for member in voters)
+    able = sum(member.works is not False for member in voters)
+    failing = [member for member in members if member.evidence.serves is False]
+    leader_fails = any(one.role is Role.LEADER for one in failing) and not any(one.evidence.serves for one in members)
+    if not voters:
+        # An etcd learner lists no members, and keeps naming a leader that is gone.
+        text = "no voter is observed, so the quorum is unknown"
+        yield HealthFinding(Problem.NOT_OBSERVED, Severity.DEGRADED, text, "Add a voter to --nodes.")
+    elif may_serve or any(member.evidence.conflict for member in members):
+        return
+    elif len(voters) - down < quorum:
+        text = f"no quorum ({down} of {len(voters)} voters down, {quorum} needed)"
+        advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
+        yield HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
+    elif failing and (leader_fails or (able < quorum and (has_leader or len(voters) == 1))):
+        text = f"linearizable reads fail on {', '.join(member.name for member in failing)}"
+        advice = "Check the disks, the leader's first: a leader whose disk hangs may keep sending heartbeats."
+        yield HealthFinding(Problem.NOT_SERVING, Severity.CRITICAL, text, advice)
+    elif not has_leader or able < quorum:
+        text = "no majority follows the leader" if has_leader else "no leader"
+        advice = "If no election succeeds within seconds, check that a majority runs and can reach each other."
+        yield HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, text, advice)
+
+
+def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthFinding]:
+    name, evidence = member.name, member.evidence
+    if member.role is Role.DOWN or evidence.responds is False:
+        advice = "Check its process, its log and the network. Restart or replace it before any maintenance."
+        state = "still leads, but we can't reach it" if member.role is Role.LEADER else "is down"
+        yield HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, f"{name} {state} ({member.error})", advice, name)
+    elif evidence.conflict or not (has_leader or member.role is Role.UNKNOWN):
+        return
+    elif False in (evidence.serves, evidence.progresses):
+        advice = "Check its disk, its connection to the leader, and whether it is being defragmented."
+        yield HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, f"{name} is {member.shortfall}", advice, name)
+    elif member.error:
+        text = f"{name} is not ready ({member.error})"
+        advice = "Wait if it has just started. Otherwise check its load, and its connection to the other members."
+        yield HealthFinding(Problem.MEMBER_NOT_READY, Severity.DEGRADED, text, advice, name)
+
+
+def _broken_links(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
+    for one, other in combinations((member for member in members if member.role is not Role.DOWN), 2):
+        if other.name in one.evidence.cut_from or one.name in other.evidence.cut_from:
+            text = f"the link between {one.name} and {other.name} is down"
+            advice = "Check the network and the firewall between their peer addresses before any maintenance."
+            yield HealthFinding(Problem.LINK_DOWN, Severity.DEGRADED, text, advice, f"{one.name}, {other.name}")

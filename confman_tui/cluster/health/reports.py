@@ -1,0 +1,127 @@
+"""What one endpoint has reported lately, and the evidence in that. Pure: times are arguments."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from math import inf
+from typing import Final
+
+from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
+from confman_tui.cluster.health.progress import CommitCounter
+from confman_tui.cluster.states import MemberCheck, Poll, PollKind
+from confman_tui.systems.vitals import Vitals
+
+STALE_S: Final = 30.0
+"""Older reports are no evidence, and are no longer shown."""
+DOUBT_S: Final = 1.5
+"""A bad sign makes the evidence unknown. It takes at least this long to make it false: busy machines have hiccups."""
+STALLED_S: Final = 4.0
+"""A member that is behind and applies nothing for this long does not progress."""
+
+
+@dataclass(slots=True)
+class Reports:
+    """The latest data from one endpoint."""
+
+    name: str = ""
+    """Of the member that it was last seen to be."""
+    poll: Poll | None = None
+    named_since: float = inf
+    """Since when it has named its present leader."""
+    failed_at: float = -inf
+    """When a poll last failed."""
+    failing_since: float = -inf
+    """When the first poll of the latest series of failed ones ended."""
+    check: MemberCheck = field(default_factory=MemberCheck)
+    served_at: float = -inf
+    """When the latest linearizable request was sent that succeeded through it, a check or one of the load."""
+    failed_checks: tuple[float, ...] = ()
+    """When the last two failed checks were sent."""
+    vitals: Vitals = field(default_factory=Vitals)
+    vitals_at: float = -inf
+    applied_since: float = inf
+    """Since when it has reported its present applied index and revision."""
+    has_advanced: bool = False
+    metrics: HealthMetrics = field(default_factory=HealthMetrics)
+    metrics_at: float = -inf
+    metrics_hint: str = ""
+    scraped: bool = False
+    missing_since: dict[str, float] = field(default_factory=dict)
+    """By member ID, when it first reported that a connection was lost."""
+    peers_since: float = inf
+    """When it first reported its connections."""
+    live_peers: tuple[str, ...] = ()
+    live_peers_at: float = -inf
+    commits: CommitCounter = field(default_factory=CommitCounter)
+
+    def take_poll(self, poll: Poll) -> None:
+        """Take a poll, successful or not."""
+        if self.poll is None or self.poll.leader != poll.leader:
+            self.named_since = poll.sent
+        if poll.kind is not PollKind.ANSWER and (self.poll is None or self.poll.kind is PollKind.ANSWER):
+            self.failing_since = poll.answered
+        self.poll = poll
+        if (check := poll.check) is not None and check != self.check:
+            if check.serves:
+                self.served_at = max(self.served_at, check.at)
+            elif check.responded_at < check.at:
+                self.served_at, self.failed_checks = -inf, ()
+            elif check.serves is False and check.at > self.check.at:
+                self.failed_checks = (*self.failed_checks[-1:], check.at)
+            self.check = check
+        if poll.kind is not PollKind.ANSWER:
+            self.failed_at = poll.answered
+            if poll.kind is not PollKind.TIMEOUT:
+                self.served_at, self.failed_checks = -inf, ()
+        if (vitals := poll.vitals) is not None:
+            if (vitals.applied_index, vitals.revision) != (self.vitals.applied_index, self.vitals.revision):
+                self.applied_since, self.has_advanced = poll.sent, self.vitals.applied_index is not None
+            self.vitals, self.vitals_at = vitals, poll.sent
+            if vitals.commit_index is not None:
+                self.commits.add(poll.answered, vitals.commit_index)
+
+    def take_scrape(self, scrape: NodeScrape) -> None:
+        """Take a scrape, successful or not."""
+        self.metrics_hint, self.scraped = scrape.hint, True
+        if (metrics := scrape.health) is None:
+            return
+        self.metrics, self.metrics_at = metrics, scrape.at
+        if metrics.commits is not None:
+            self.commits.add(scrape.at, metrics.commits)
+        if metrics.live_peers is not None:
+            self.missing_since |= dict.fromkeys(set(self.live_peers).difference(metrics.live_peers), scrape.at)
+            self.live_peers, self.live_peers_at = metrics.live_peers, scrape.at
+            self.peers_since = min(self.peers_since, scrape.at)
+
+    def responds_without_status(self) -> bool | None:
+        """For a node whose polls time out: whether it responds to other requests. Unknown at first."""
+        if self.failed_at - self.failing_since < DOUBT_S:
+            return None
+        return self.check.responded_at >= max(self.check.at, self.failing_since)
+
+    def serves(self, now: float, leader_since: float) -> bool | None:
+        """False after two failed checks in a row under the present leader."""
+        if failures := sum(at > max(self.served_at, leader_since) for at in self.failed_checks):
+            return False if failures > 1 else None
+        return True if self.served_at > max(now - STALE_S, *self.failed_checks, -inf) else None
+
+    def progresses(self, leaders_commits: CommitCounter) -> bool | None:
+        """Whether its applied index had caught up or was moving when it was last read."""
+        applied = self.vitals.applied_index
+        if applied is None or (lag := leaders_commits.lag_of(applied, self.vitals_at)) is None:
+            return None
+        still_s = self.vitals_at - max(self.applied_since, leaders_commits.passed_at(applied))
+        if not lag or (self.has_advanced and still_s < DOUBT_S):
+            return True
+        return False if still_s >= STALLED_S else None
+
+    def reaches(self, peer_id: str, now: float, peer_failed_at: float) -> bool | None:
+        """Whether its metrics show a connection to a member. None if they are older than either one's last failure."""
+        up_since = max(self.failed_at, peer_failed_at)
+        if self.metrics.live_peers is None or self.metrics_at < max(up_since, now - STALE_S):
+            return None
+        return peer_id in self.metrics.live_peers
+
+    def missed_s(self, peer_id: str, peer_failed_at: float) -> float:
+        """For how long its metrics have shown no connection to a member while both were up, in seconds."""
+        return self.metrics_at - max(self.failed_at, peer_failed_at, self.missing_since.get(peer_id, self.peers_since))

@@ -1,0 +1,106 @@
+"""Checks that each member serves a linearizable read, and whether one without a status still responds."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import defaultdict
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from math import inf
+from typing import Final
+
+import httpx
+
+from confman_tui.clients.light_transport import LightTransport
+from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
+from confman_tui.cluster.watch_mode import DEADLINE_S
+from confman_tui.core.clock import Clock
+from confman_tui.systems.signs import Sign, Signs
+
+QUIET_S: Final = 5.0
+"""Time between two checks of a member while the cluster is quiet …"""
+TROUBLE_S: Final = 1.0
+"""… while it is not …"""
+CHANGED_S: Final = 0.1
+"""… and at least, after the leader or a node's state has changed."""
+TIMEOUT_S: Final = 2.0
+_NO_CHECK: Final = MemberCheck()
+
+
+@dataclass(slots=True)
+class _Checks:
+    """The checks of one endpoint."""
+
+    latest: MemberCheck = _NO_CHECK
+    began: float = -inf
+    ended: float = -inf
+    reported: MemberCheck | None = None
+    requests: int = 0
+    """Sent, and not yet counted in a poll."""
+    task: asyncio.Task[None] | None = None
+
+
+class MemberChecker:
+    """Starts a check when a poll finds it due, and attaches the result to the following polls."""
+
+    def __init__(self, signs: Signs, transport: LightTransport, clock: Clock, poll_timeout_s: float) -> None:
+        self._signs = signs
+        self._transport = transport
+        self._clock = clock
+        self._timeout_s = max(TIMEOUT_S, poll_timeout_s)
+        self._checks: defaultdict[str, _Checks] = defaultdict(_Checks)
+
+    def attach(self, poll: Poll) -> Poll:
+        """Add the latest check that had ended before the poll was sent, so that the status is never the older one."""
+        checks = self._checks[poll.node]
+        if checks.ended <= poll.sent or poll.kind is not PollKind.ANSWER:
+            checks.reported = checks.latest
+        requests, checks.requests = checks.requests, 0
+        return replace(poll, check=checks.reported, requests=poll.requests + requests)
+
+    def start_if_due(self, poll: Poll, view: ClusterView, *, alert: bool) -> None:
+        """Check the node that was just polled, unless it has said itself that it can't serve."""
+        checks, silent = self._checks[poll.node], poll.kind is PollKind.TIMEOUT
+        if checks.task is not None or not (silent or (poll.ready and not poll.learner)):
+            return
+        failing = checks.latest.serves is False
+        every_s = TROUBLE_S if alert or failing or view.leader_is_unreachable else QUIET_S
+        if view.at - checks.began >= (CHANGED_S if view.changed_at > checks.began else every_s):
+            checks.began = view.at
+            checks.task = asyncio.create_task(self._check(poll.node, silent), name=f"check {poll.node}")
+
+    async def stop(self) -> None:
+        """Cancel the checks in flight, and close the connections."""
+        tasks = [checks.task for checks in self._checks.values() if checks.task is not None]
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+        await self._transport.aclose()
+
+    async def _check(self, node: str, silent: bool) -> None:
+        checks, signs = self._checks[node], self._signs
+        sign = (silent and signs.serves_without_status) or signs.serves
+        asking = asyncio.create_task(self._ask(node, sign))
+        try:
+            if not silent or (signs.responds is not None and await self._ask(node, signs.responds)):
+                checks.latest = replace(checks.latest, responded_at=checks.began)
+            serves = await asking
+            responded_at = checks.began if serves else checks.latest.responded_at
+            checks.latest, checks.ended = MemberCheck(checks.began, responded_at, serves), self._clock()
+        finally:
+            asking.cancel()
+            checks.task = None
+
+    async def _ask(self, node: str, sign: Sign) -> bool | None:
+        """A timeout counts as a failure unless this process stood still. A broken connection shows nothing."""
+        asked, began = sign.request, self._clock()
+        self._checks[node].requests += 1
+        request = httpx.Request(asked.method, node + asked.path, content=asked.body, headers=asked.headers)
+        with suppress(httpx.HTTPError):
+            try:
+                async with asyncio.timeout(self._timeout_s):
+                    response = await self._transport.handle_async_request(request)
+                    return sign.holds(response.status_code, await response.aread())
+            except TimeoutError:
+                return False if self._clock() - began < self._timeout_s + DEADLINE_S else None
+        return None
