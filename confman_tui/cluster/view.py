@@ -1,6 +1,9 @@
 """The view of the cluster: a state machine that turns polls into states and facts. Pure: no clock, no network.
 
 `confman_tui.cluster.leadership` decides what the answers prove; here, each change becomes one fact.
+
+On a system that reports no terms, all responses count as those of one term, which is never shown. The leader is then
+the node that claims to lead and that most others name.
 """
 
 from __future__ import annotations
@@ -41,6 +44,7 @@ class ViewMachine:
         self._elsewhere: tuple[str | None, float] = (None, 0.0)
         """The leader that is none of the configured nodes, and since when all name it."""
         self._told_elsewhere: str | None = None
+        self._has_terms = False
         self._agreed = False
         self._agreed_on: str | None = None
         self._agreed_since: float | None = None
@@ -84,7 +88,7 @@ class ViewMachine:
     @property
     def leader_term(self) -> int | None:
         """The term of the present leader. `ClusterView.term` may be higher, if a node starts elections alone."""
-        return self._known.leader_term if self._known.leader is not None else None
+        return self._known.leader_term if self._known.leader is not None and self._has_terms else None
 
     def view(self, at: float) -> ClusterView:
         """The present view, with the time ``at``."""
@@ -92,7 +96,7 @@ class ViewMachine:
         since = known.leader_since if known.leader is not None else None
         views = tuple(node.view for node in known.nodes.values())
         membership = known.membership if known.membership.reported or known.membership.unreadable else None
-        return ClusterView(at, views, known.leader, known.term, since, membership)
+        return ClusterView(at, views, known.leader, known.term if self._has_terms else None, since, membership)
 
     def apply(self, poll: Poll) -> tuple[Fact, ...]:
         """Take one poll, and return the changes that it shows, in causal order.
@@ -106,11 +110,16 @@ class ViewMachine:
             return ()
         self._facts = []
         node = known.nodes[poll.node]
+        self._has_terms = self._has_terms or poll.term is not None
+        if poll.term is None and poll.kind is PollKind.ANSWER and not poll.proxy:
+            poll = replace(poll, term=node.known_term)
         uncertainty = max(0.0, poll.sent - node.poll.sent) if node.poll is not None else 0.0
         term, leader, leader_term, last_good = known.term, known.leader, known.leader_term, known.last_good
         if known.take(poll):
             self._elected.clear()
             self._split.clear()
+            for one in () if self._has_terms else known.nodes.values():
+                one.void_term = None
         self._note_answer(node, poll, uncertainty)
         if known.term is not None and term is not None and known.term > term:
             self._emit(FactKind.TERM_ADVANCED, poll, uncertainty, node.url, known.term, f"after {term}")
@@ -133,7 +142,7 @@ class ViewMachine:
     def _emit(
         self, kind: FactKind, poll: Poll, uncertainty: float, node: str | None, term: int | None, detail: str = ""
     ) -> None:
-        term = None if term == -1 else term  # a client agent reports none
+        term = None if term == -1 or not self._has_terms else term  # a client agent reports none
         self._facts.append(Fact(kind, poll.sent, node, term, detail, uncertainty, poll.answered))
 
     def _name(self, node: str | None) -> str:
@@ -145,12 +154,12 @@ class ViewMachine:
         if poll.kind is PollKind.ANSWER:
             node.view = replace(
                 node.view,
-                term=poll.term,
+                term=poll.term if self._has_terms else None,
                 ready=poll.ready,
                 names_leader=node.names,
                 latency_s=max(0.0, poll.answered - poll.sent),
                 last_answer=poll.sent,
-                detail="",
+                detail=poll.detail,
             )
             if before in FAILED_STATES:
                 self._emit(FactKind.NODE_BACK, poll, uncertainty, node.url, poll.term)
@@ -171,7 +180,7 @@ class ViewMachine:
                 return "no majority follows it"
             return f"claims to lead term {node.term}" if node.jumped else f"leads term {node.term} now"
         if not node.ready or node.names is None:
-            return "knows no leader"
+            return poll.detail or "knows no leader"
         return "stepped down, still names itself" if node.names == node.url else f"follows {self._name(node.names)}"
 
     def _settle_states(self, asked: NodeRecord, poll: Poll, uncertainty: float) -> None:
@@ -222,7 +231,7 @@ class ViewMachine:
                 self._stale.discard(node.url)
                 continue
             own = uncertainty if node is asked else 0.0
-            if known.leader is not None and node.term == known.leader_term:
+            if known.leader is not None and node.term == known.leader_term and self._has_terms:
                 if (node.url, node.term) not in self._split:
                     self._split.add((node.url, node.term))
                     other = f"{self._name(known.leader)} leads this term"
@@ -266,5 +275,5 @@ class ViewMachine:
         if agreed and not self._agreed:
             # An earlier poll can be the last to be answered, but nodes can't agree on a leader before it leads.
             at = min(max(poll.sent, known.leader_since), poll.answered)
-            self._facts.append(Fact(FactKind.ALL_AGREE, at, on, term, "", uncertainty, poll.answered))
+            self._facts.append(Fact(FactKind.ALL_AGREE, at, on, self.leader_term, "", uncertainty, poll.answered))
         self._agreed = agreed
