@@ -2,12 +2,11 @@
 
 A follower stands for election when it has not heard from its leader for an election timeout. So the question is why the
 leader's messages did not arrive. Either an injected fault explains it, or the leader's process had died or was silent,
-or too few nodes were left to follow it. If none of this is so and the leader answered all polls in the meantime, only
-its
-messages were late or lost: the election was *spurious*, as happens in a loaded cluster.
+it left the cluster, or too few nodes were left to follow it. If none of this is so and the leader answered all polls in
+the meantime, only its messages were late or lost: the election was *spurious*, as happens in a loaded cluster.
 
 Polls can't distinguish a heartbeat that was sent late from one that the network lost. They do show a leader that stays
-cut off: it learns of its successor late. Where polls are missing or unanswered, no cause is claimed.
+cut off by a *partition*: it learns of its successor late. Where polls are missing or unanswered, no cause is claimed.
 """
 
 from __future__ import annotations
@@ -29,8 +28,6 @@ TOO_LATE_S = 0.5
 """What began less than this before another node stood for election came too late to be the cause."""
 LOOK_BACK_S = 3.0
 """The longest usual election timeout: the missed message was due within this time before the election."""
-LONG_LOST_S = 5.0
-"""A leader lost this long before another node stood for election was not replaced because of one missed message."""
 CUT_OFF_S = 1.0
 """A leader that is connected to the others follows its successor at the next heartbeat. One that does so this much
 later had been cut off."""
@@ -95,13 +92,17 @@ class Evidence:
     led: float
     """When the new leader was first seen to serve."""
     joined: float | None
-    """When the old leader first answered with a higher term than its own; None: not yet."""
+    """When the old leader first named a leader in a higher term than its own; None: not yet."""
     answers: Answers
     """From `LOOK_BACK_S` before ``stood`` until shortly after it."""
     suspect: str = ""
     """What this program did shortly before that may have caused it, in words."""
     look_back_s: float = LOOK_BACK_S
     """The system's longest election timeout, if that is longer."""
+    stepped_down: bool = False
+    """Whether the old leader gave up in its own term, as it does without a quorum."""
+    left: bool = False
+    """Whether it left the cluster, or exited after stepping down, instead of following its successor."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,19 +158,38 @@ def judge(known: Evidence) -> Judgement:
         return _unknown(f"no node answered the polls, which may have been held up themselves: {silent}")
     if own.gone:
         return Judgement(ElectionCause.NODE_GONE, f"the old leader {_silence_words(known, own)}")
-    away = sum(silence is not None and silence.gone and not _wrote(known, silence) for silence in silences.values())
+    if known.left:
+        return Judgement(ElectionCause.NODE_GONE, "the old leader stepped down and left the cluster")
+    gone = [silence for silence in silences.values() if silence is not None and silence.gone]
+    away = len(gone) if gone and not _wrote(known, gone) else 0
     if known.nodes - away < quorum_of(known.nodes):
         words = f"{away} of {known.nodes} nodes did not answer: the old leader had no majority"
         return Judgement(ElectionCause.NODE_GONE, words)
     if own.seconds >= GONE_S:
         return _unknown(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
-    doubt = _doubt(known)
-    answers = _answer_words(known, own)
-    if doubt:
-        return _unknown(f"{answers}, but {doubt}")
-    missing = sum(silence is not None and silence.gone for silence in silences.values())
-    words = f"; {missing} of {known.nodes} nodes {'was' if missing == 1 else 'were'} away"
-    return Judgement(ElectionCause.SPURIOUS, answers + words * bool(missing))
+    return _cause_of_live_leader(known, _answer_words(known, own), len(gone), len(silences) - len(gone))
+
+
+def _cause_of_live_leader(known: Evidence, answers: str, away: int, responding: int) -> Judgement:
+    """Tell why a leader that kept responding was replaced; ``answers``: how it responded."""
+    if known.suspect:
+        return _unknown(f"{answers}, but {known.suspect}")
+    if known.joined is None and any(
+        poll.node == known.old_leader and poll.kind is not PollKind.ANSWER and poll.answered >= known.lost
+        for poll in known.answers.polls
+    ):
+        return _unknown(f"{answers}, but stopped responding as it was replaced")
+    if known.joined is None:
+        return Judgement(ElectionCause.PARTITION, f"{answers}, but did not follow its successor")
+    if (late_s := known.joined - known.led) > CUT_OFF_S:
+        return Judgement(ElectionCause.PARTITION, f"{answers}, but followed its successor {late_s:.1f} s late")
+    if known.stepped_down and responding < quorum_of(known.nodes):
+        seen = f"only {responding} of {known.nodes} voters were seen to respond"
+        return Judgement(ElectionCause.NODE_GONE, f"the old leader stepped down for lack of a quorum; {seen}")
+    if (leaderless_s := known.stood - known.lost) > known.look_back_s:
+        return Judgement(ElectionCause.PARTITION, f"{answers}, but nobody could be elected for {leaderless_s:.1f} s")
+    words = f"; {away} of {known.nodes} nodes {'was' if away == 1 else 'were'} away"
+    return Judgement(ElectionCause.SPURIOUS, answers + words * bool(away))
 
 
 def _ended_before(known: Evidence) -> bool:
@@ -178,23 +198,6 @@ def _ended_before(known: Evidence) -> bool:
         poll.node == known.old_leader and poll.kind is PollKind.REFUSED and known.lost <= poll.sent < known.stood
         for poll in known.answers.polls
     )
-
-
-def _doubt(known: Evidence) -> str:
-    """What other than a late message may have caused the replacement of a live leader, in words; empty if nothing is
-    known."""
-    if known.stood - known.lost > LONG_LOST_S:
-        return f"had stepped down for {known.stood - known.lost:.1f} s"
-    if known.joined is None and any(
-        poll.node == known.old_leader and poll.kind is not PollKind.ANSWER and poll.answered >= known.lost
-        for poll in known.answers.polls
-    ):
-        return "stopped responding as it was replaced"
-    if known.joined is None:
-        return "did not follow its successor: it was cut off from the others"
-    if known.joined - known.led > CUT_OFF_S:
-        return f"followed its successor {known.joined - known.led:.1f} s late: it had been cut off from the others"
-    return known.suspect
 
 
 def _unknown(evidence: str) -> Judgement:
@@ -252,12 +255,14 @@ def _others_answered(known: Evidence, own: _Silence) -> bool:
     )
 
 
-def _wrote(known: Evidence, silence: _Silence) -> bool:
-    """Whether the old leader acknowledged a write that was sent within this time; this takes a majority."""
-    return any(
-        by == known.old_leader and silence.since < sent and came < silence.until
-        for by, sent, came in known.answers.writes
-    )
+def _wrote(known: Evidence, silences: Sequence[_Silence]) -> bool:
+    """Whether the old leader acknowledged a write, which takes a majority, while all these nodes were silent.
+
+    Writes after it was lost don't count: a restarted node votes before it responds to polls.
+    """
+    since = max(silence.failed[0].sent for silence in silences)
+    until = min(known.lost, *(silence.until for silence in silences))
+    return any(by == known.old_leader and since < sent and came < until for by, sent, came in known.answers.writes)
 
 
 def _silence_words(known: Evidence, silence: _Silence) -> str:

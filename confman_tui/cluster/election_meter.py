@@ -133,6 +133,8 @@ class ElectionMeter:
             self._on_serving(fact, seen)
         elif fact.kind is FactKind.ALL_AGREE and self._open is not None and fact.node == self._open.new_leader:
             self._open.agree = self._open.agree or seen
+        elif fact.kind is FactKind.MEMBER_REMOVED and self._open is not None and fact.node == self._open.old_leader:
+            self._open.removed(fact.at)
         return ended
 
     def tick(self, now: float) -> tuple[Election, ...]:

@@ -75,6 +75,8 @@ class ElectionCause(StrEnum):
     UNKNOWN = "unknown"
     TRANSFER = "transfer"
     """The old leader handed over, because someone else asked it to or stopped it gracefully."""
+    PARTITION = "partition"
+    """The old leader kept responding to us, but was cut off from the other members."""
 
     @property
     def words(self) -> str:

@@ -11,6 +11,9 @@ from confman_tui.cluster.elections import Election, ElectionCause, Fault
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.cluster.transfer import transfer_evidence
 
+LEFT_WITHIN_S = 3.0
+"""A member that is gone from the list this soon after the election has left. Consul removes a failed one later."""
+
 
 @dataclass(frozen=True, slots=True)
 class Step:
@@ -51,17 +54,28 @@ class OpenElection:
     leading_since: float = 0.0
     """When the old leader was first seen to lead."""
     joined: float | None = None
-    """When it first answered with a higher term than its own."""
+    """When it first named a leader in a higher term than its own. A node that is cut off may raise its term alone."""
+    stepped_down: bool = False
+    left: bool = False
+    """See `Evidence` for these two."""
     answers: Answers | None = None
     """The answers around the first sign of another leader, once they are complete."""
 
     def polled(self, poll: Poll, log: AnswerLog) -> None:
         """A poll ended; ``log`` holds it and the earlier ones."""
-        own = poll.node == self.old_leader and poll.kind is PollKind.ANSWER
-        if own and self.joined is None and (poll.term or 0) > (self.term_before or 0):
-            self.joined = poll.sent
+        if poll.node == self.old_leader and self.joined is None:
+            if poll.kind is not PollKind.ANSWER:
+                self.left = self.left or (self.stepped_down and poll.kind is PollKind.REFUSED and self.ended is None)
+            elif poll.ready and (poll.term or 0) > (self.term_before or 0):
+                self.joined = poll.sent
+            elif not poll.ready and poll.term == self.term_before:
+                self.stepped_down = True
         if self.answers is None and self.term is not None and poll.answered >= self.term.at + GONE_S:
             self.answers = log.kept()
+
+    def removed(self, at: float) -> None:
+        """Note that the old leader is no longer a member."""
+        self.left = self.left or self.serving is None or at - self.serving.at < LEFT_WITHIN_S
 
     def is_written(self, writes: WriteStream) -> bool:
         """Whether a write was acknowledged and settled since the new leader was seen to serve."""
@@ -159,6 +173,8 @@ class OpenElection:
             replace(answers, polls=polls),
             suspect,
             log.look_back_s,
+            self.stepped_down,
+            self.left,
         )
 
 

@@ -140,8 +140,48 @@ def test_without_polls_no_cause_is_claimed():
 
 def test_a_leader_that_follows_late_had_been_cut_off():
     election = judged(replaced(joins=8.0))
-    assert election.cause is UNKNOWN
-    assert election.evidence.endswith("but followed its successor 3.0 s late: it had been cut off from the others")
+    assert election.cause is ElectionCause.PARTITION
+    assert election.evidence.endswith("but followed its successor 3.0 s late")
+
+
+def changed(replay, nodes, since, until, **changes):
+    replay.polls = [
+        replace(poll, **changes) if poll.node in nodes and since <= poll.sent - EPOCH < until else poll
+        for poll in replay.polls
+    ]
+    return replay
+
+
+LEADERLESS = {"ready": False, "role": "follower", "leader": None}
+
+
+def test_a_leader_that_raises_its_term_alone_has_not_followed():
+    assert judged(changed(replaced(), [A], 5.0, 8.0, **LEADERLESS)).cause is ElectionCause.PARTITION
+
+
+def test_nodes_that_all_respond_but_elect_nobody_are_partitioned():
+    assert judged(changed(replaced(), NODES, 1.0, 5.0, **LEADERLESS)).cause is ElectionCause.PARTITION
+
+
+def test_a_leader_that_steps_down_and_exits_has_left():
+    replay = changed(changed(replaced(), [A], 4.0, 8.0, term=1, **LEADERLESS), [A], 8.0, 99, kind=PollKind.REFUSED)
+    election = judged(replay)
+    assert (election.cause, election.evidence) == (GONE, "the old leader stepped down and left the cluster")
+
+
+def test_writes_between_two_crashes_and_after_the_restart_do_not_hide_a_lost_quorum():
+    polls = [Poll(A, at / 10, at / 10 + 0.002, PollKind.ANSWER) for at in range(70)]
+    for node, crashed in ((B, 20), (C, 24)):
+        kinds = [PollKind.REFUSED if crashed <= at < 56 else PollKind.ANSWER for at in range(70)]
+        polls += [Poll(node, at / 10, at / 10 + 0.002, kind) for at, kind in enumerate(kinds)]
+    writes = [(A, 2.2, 2.21), (A, 5.2, 5.21)]
+    assert judge(Evidence(A, 3, 0.0, 4.0, 5.0, 5.1, 5.1, Answers(polls, writes))).cause is GONE
+
+
+@pytest.mark.parametrize(("stepped_down", "cause"), [(True, GONE), (False, SPURIOUS)])
+def test_a_leader_with_unlisted_followers_steps_down_only_without_a_quorum(stepped_down, cause):
+    answers = Answers([Poll(A, at / 10, at / 10 + 0.002, PollKind.ANSWER) for at in range(70)])
+    assert judge(Evidence(A, 3, 0.0, 4.0, 5.0, 5.1, 5.1, answers, stepped_down=stepped_down)).cause is cause
 
 
 @pytest.mark.parametrize(
@@ -210,7 +250,7 @@ def ended_at(seconds):
         (lambda: ended_at(4.95), ElectionCause.TRANSFER),
         (lambda: ended_at(4.6), GONE),
         (lambda: ended_at(3.8), GONE),
-        (lambda: replaced(joins=8.0), UNKNOWN),
+        (lambda: replaced(joins=8.0), ElectionCause.PARTITION),
         (lambda: replaced((2.5, {A: None}), (4.5, led_by(A, 1, A)), every=0.1), GONE),
         (lambda: timeline("spurious"), SPURIOUS),
     ],

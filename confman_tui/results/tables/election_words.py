@@ -46,7 +46,7 @@ def short_cause(election: Election, name: Name = short_node) -> str:
     """``kill :6100``; without a fault caused by this program ``:6100 gone``, ``spurious, :6100``, or ``:6100 lost``."""
     if election.fault is not None:
         return f"{election.fault.kind} {name(election.fault.node)}"
-    if election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER):
+    if election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER, ElectionCause.PARTITION):
         return f"{election.cause}, {name(election.old_leader)}"
     return f"{name(election.old_leader)} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"
 

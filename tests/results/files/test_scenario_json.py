@@ -50,7 +50,7 @@ _KEYS = {
         "intended_writes reads_ok reads_failed longest_wait_s recover90_s writes_missed detected_s "
         "writes_from_poll stalled cause evidence stuck_writes stuck_s stuck_on transfer client_stall_s stalled_users"
     ),
-    "election_causes": "injected node_gone spurious transfer unknown",
+    "election_causes": "injected node_gone partition spurious transfer unknown",
     "verification": (
         "acknowledged refused unknown lost stale recovered phantom checked judged passed seconds lost_keys note "
         "without unread asked by_probe broken diverged not_caught_up unproven late nodes_read nodes"
