@@ -422,6 +422,6 @@ def run_clean(settings: Settings, make_demo: MakeDemo) -> int:
             return
         await changes.remove_leftovers(session)
         if not asked.is_set():
-            write_result(f"{len(namespaces)} namespaces removed")
+            write_result(f"{len(namespaces)} namespaces {await cluster.dataset.removal_text(namespaces)}")
 
     return _run(settings, make_demo, work)

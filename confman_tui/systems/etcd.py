@@ -104,7 +104,8 @@ class Etcd:
         transfers_leadership=True,
         longest_election_timeout_s=2.0,
         protocols={HTTP: "HTTP (etcd's JSON gateway)", GRPC: "gRPC"},
-        after_cleaning="the benchmark's keys are removed; their history takes space until etcd compacts it",
+        stale_reads={_LINEARIZABLE: "", _SERIALIZABLE: "a member serves serializable reads from its local data"},
+        after_cleaning="their history takes space until etcd compacts it",
         advice={
             Meaning.LOGIN: "the session's token is not accepted; check that all members have the same --auth-token",
             Meaning.FORBIDDEN: "it needs a --user that may read and write keys that begin with bench- (with "

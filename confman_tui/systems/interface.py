@@ -244,6 +244,9 @@ class Facts:
     """What limits a run's figures, by the least size of written values in bytes; 0: of every run."""
     compresses: bool = False
     """Whether `largest_value` counts after compression."""
+    stale_reads: Mapping[str, str] = field(default_factory=dict, kw_only=True)
+    """By consistency (empty if there is no choice): why reads may be stale, or empty if they are promised to be
+    linearizable. For a consistency that is left out, the promise is reported as unknown."""
     after_cleaning: str = ""
     """What stays when all entries were removed, in words."""
     advice: Mapping[Meaning, str] = field(default_factory=dict)

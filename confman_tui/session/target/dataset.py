@@ -9,7 +9,7 @@ import asyncio
 import contextlib
 import secrets
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -38,6 +38,7 @@ from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.workloads.data import key_registry, removal, seeding
 from confman_tui.workloads.data.lease import STOPPED_WITHIN_S, Lease
 from confman_tui.workloads.data.removal import Survey
+from confman_tui.workloads.data.removal_check import removal_text
 from confman_tui.workloads.data.space import Space
 from confman_tui.workloads.keyspace import KeySpace
 from confman_tui.workloads.probe import key_prefix
@@ -108,6 +109,7 @@ class Dataset:
         """The keys of the latest workload, until they are removed."""
         self._leftovers: tuple[str, ...] = ()
         self._space = Space()
+        self._quota_unread: list[str] = []
         self._other_keys: int | None = None
         """Counted once, because that is expensive for a large cluster."""
         self.registry_files: tuple[str, ...] = ()
@@ -133,10 +135,21 @@ class Dataset:
         if found.assumed and not self._space.assumed:
             outcome = "it is not checked" if found.left is None else "etcd's default of 2 GB is assumed"
             self._emit(NoticeGiven(Level.WARNING, f"the nodes don't tell their quota: {outcome}", self._clock()))
+        elif not found.assumed and self._client.system.metrics.space is not None:
+            self._warn_of_unread_quota(found)
         if found == Space():
             return self.polled_space
         self._space = found
         return found
+
+    def _warn_of_unread_quota(self, found: Space) -> None:
+        """One member that runs out of space stops the writes of the whole cluster."""
+        unread = [one.name for one in self._monitor.view.membership.members if one.endpoint not in found.read_on]
+        if unread and unread != self._quota_unread:
+            text = f"the quota is not checked on {', '.join(unread)}: a smaller one there can stop all writes"
+            hint = "; add every member to --nodes, or use --discover" * bool(self._monitor.view.membership.unlisted)
+            self._emit(NoticeGiven(Level.WARNING, text + hint, self._clock()))
+        self._quota_unread = unread
 
     @property
     def polled_space(self) -> Space:
@@ -219,11 +232,15 @@ class Dataset:
         self._emit(
             NoticeGiven(
                 Level.INFO,
-                f"{len(removed)} namespaces of earlier runs removed"
+                f"{len(removed)} namespaces of earlier runs {await self.removal_text(removed)}"
                 + (f"; {kept} are in use by this run and go at its end" if kept else ""),
                 self._clock(),
             )
         )
+
+    async def removal_text(self, namespaces: Sequence[str]) -> str:
+        """Say on which members these namespaces are gone. Shared ones are left out: others may still write there."""
+        return await removal_text(self._client, self._monitor.view, set(namespaces) - set(SHARED_NAMESPACES))
 
     async def seed(self, payload_bytes: int | None = None) -> None:
         """Write the tier's keys, with values of the configured or another size, and the registry file. After a stop, it
@@ -385,7 +402,8 @@ class Dataset:
         await self.release()
         self.dirty = False
         if words := self._client.system.facts.after_cleaning:
-            self._emit(NoticeGiven(Level.INFO, words, self._clock()))
+            removed = await self.removal_text((*self.namespaces, *workload_namespaces(self.tier.name)))
+            self._emit(NoticeGiven(Level.INFO, f"the benchmark's keys are {removed}; {words}", self._clock()))
 
     async def release(self) -> None:
         """Release the tier, whatever happens to the data."""

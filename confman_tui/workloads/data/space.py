@@ -6,7 +6,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.errors import UsageError
@@ -34,19 +34,22 @@ class Space:
     """Bytes of the file that are not in use. They count against the quota until it is defragmented."""
     assumed: bool = False
     """Whether no node told its quota."""
+    read_on: frozenset[str] = field(default=frozenset(), compare=False)
+    """The endpoints whose quota was read."""
 
     @classmethod
     async def on(cls, client: ConfmanClient, nodes: Iterable[str]) -> Space:
         """Ask these nodes, if their system has a quota. One that is slow does not hide the others."""
-        found: list[Vitals] = []
+        found: dict[str, Vitals] = {}
 
         async def ask(node: str) -> None:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(ASK_WITHIN_S):
-                    found.append(await client.database(node))
+                    found[node] = await client.database(node)
 
         await asyncio.gather(*map(ask, nodes))
-        return cls.of(found)
+        read_on = frozenset(node for node, vitals in found.items() if vitals.quota_bytes is not None)
+        return replace(cls.of(list(found.values())), read_on=read_on)
 
     @classmethod
     def of(cls, nodes: Sequence[Vitals]) -> Space:

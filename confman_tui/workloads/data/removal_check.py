@@ -1,0 +1,50 @@
+"""Checks on each member that removed namespaces are gone from its own copy of the data."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection
+from contextlib import aclosing, suppress
+
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.cluster.states import ClusterView
+from confman_tui.core.errors import ClusterError
+from confman_tui.systems.replicas import ForwardsReads
+
+CHECK_WITHIN_S = 2.0
+_RETRY_S = 0.1
+
+
+async def removal_text(client: ConfmanClient, view: ClusterView, namespaces: Collection[str]) -> str:
+    """Return ``removed`` if that was seen on every member, or else say on which members it was seen."""
+    members = view.membership.members
+    gone = await asyncio.gather(*(_is_gone(client, view, member.endpoint, namespaces) for member in members))
+    if all(gone):
+        return "removed"
+    states = {True: "removed on", False: "still present on", None: "not checked on"}
+    names = {state: [one.name for one, seen in zip(members, gone, strict=True) if seen is state] for state in states}
+    parts = [f"{states[state]} {', '.join(names[state])}" for state in states if names[state]]
+    return "; ".join(parts if names[True] else ["deleted through the leader", *parts])
+
+
+async def _is_gone(
+    client: ConfmanClient, view: ClusterView, node: str | None, namespaces: Collection[str]
+) -> bool | None:
+    """Give a follower a moment to apply the deletion; None if its data can't be read."""
+    gone = None
+    if node is not None and node in view.answering:
+        with suppress(ClusterError, TimeoutError):
+            async with asyncio.timeout(CHECK_WITHIN_S):
+                while not (gone := not await _holds_any(client, node, namespaces)):  # noqa: ASYNC110 (it polls a server)
+                    await asyncio.sleep(_RETRY_S)
+    return gone
+
+
+async def _holds_any(client: ConfmanClient, node: str, namespaces: Collection[str]) -> bool:
+    if not isinstance(client.system, ForwardsReads):
+        return any(found.path in namespaces for found in await client.list_namespaces(node))
+    for name in namespaces:
+        async with aclosing(client.each_entry(node, name, values=False, local=True)) as entries:
+            if await anext(entries, None) is not None:
+                return True
+    return False
