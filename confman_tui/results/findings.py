@@ -14,6 +14,7 @@ from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.downtime import downtime_finding
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import reads_finding
+from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
 from confman_tui.history.finding import Finding, worst_of_each
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
@@ -31,9 +32,10 @@ def findings_of(*ended: Ended) -> tuple[Finding, ...]:
     return (*(replace(one, evidence=stored.pop(one.check, one).evidence) for one in derived), *stored.values())
 
 
-def has_unexplained_reads(*ended: Ended) -> bool:
-    """Whether the reads check found any of these runs not linearizable."""
-    return any(run.reads_verdict and run.reads_verdict.unexplained for one in ended for run in _runs(one))
+def unexplained_reads(*ended: Ended) -> ReadsVerdict | None:
+    """Return the reads of the first of these runs that was not linearizable."""
+    verdicts = (run.reads_verdict for one in ended for run in _runs(one))
+    return next((verdict for verdict in verdicts if verdict is not None and verdict.unexplained), None)
 
 
 def _runs(ended: Ended) -> Sequence[ScenarioResult | DrillEnded]:

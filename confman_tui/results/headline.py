@@ -13,7 +13,7 @@ from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.core.errors import EXIT_OK, ExitReason
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.findings import findings_of, has_unexplained_reads
+from confman_tui.results.findings import findings_of, unexplained_reads
 from confman_tui.results.formatting import milliseconds, rate, seconds
 from confman_tui.results.headline_metric import HeadlineMetric, Topic
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
@@ -31,6 +31,7 @@ TONES: dict[State, Tone] = {
     State.NOT_JUDGED: "warn",
 }
 _TOPIC_OF_CHECK = {DOWNTIME: Topic.DOWNTIME, COUNTERS: Topic.LOST_WRITES}
+_PROMISED = {True: " (although the system promises it)", False: " (the system does not promise it)", None: ""}
 _BY = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
 
 
@@ -132,11 +133,13 @@ def _cause(election: Election) -> str:
 def _violations(verdict: Verdict, *ended: ScenarioResult | DrillEnded | Series) -> Iterator[HeadlineMetric]:
     """What the checks found besides the verdict's first reason, which must not hide it."""
     for finding in findings_of(*ended):
-        if finding.brief and finding.brief == verdict.why:
-            continue
-        if finding.check == READS and has_unexplained_reads(*ended):
-            yield HeadlineMetric(Topic.LINEARIZABILITY, "reads not linearizable")
-        elif finding.exit_code and finding.brief and finding.check != DURABILITY:
+        first = finding.brief == verdict.why
+        if finding.check == READS and (reads := unexplained_reads(*ended)) is not None:
+            if reads.promised is not None or not first:
+                yield HeadlineMetric.with_detail(
+                    Topic.LINEARIZABILITY, "reads not linearizable", _PROMISED[reads.promised]
+                )
+        elif finding.exit_code and finding.brief and finding.check != DURABILITY and not first:
             yield HeadlineMetric(_TOPIC_OF_CHECK.get(finding.check, Topic.OTHER), label_of(finding.brief))
 
 

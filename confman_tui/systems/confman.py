@@ -73,6 +73,7 @@ class Confman:
         request_timeout_s=2.0,
         takes_key=True,
         consistencies=(),
+        stale_reads={"": "a node serves its local data while it knows no leader, and the demo cluster imitates that"},
         has_namespaces=True,
         ignores_case=True,
         longest_election_timeout_s=3.0,

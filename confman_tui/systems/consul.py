@@ -100,6 +100,11 @@ class Consul:
         request_timeout_s=8.0,
         takes_key=True,
         consistencies=(_CONSISTENT, "default", "stale"),
+        stale_reads={
+            _CONSISTENT: "",
+            "default": "a leader serves default reads without checking that it still leads",
+            "stale": "a server serves stale reads from its local data",
+        },
         has_namespaces=False,
         ignores_case=False,
         transfers_leadership=True,

@@ -12,19 +12,34 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
 from confman_tui.history.finding import Finding, Status
 from confman_tui.history.operation import Kind, Operation
+from confman_tui.systems.interface import Facts
 
 CHECK = "reads"
+UNKNOWN_PROMISE = (None, "whether the system promises linearizable reads is not known")
 MOST_READS = 250_000
 """Most reads of a run that are checked, enough for some hours."""
 
 
-def check_reads(history: RunHistory, *, strict: bool = False) -> tuple[ReadsVerdict, Finding]:
-    """Check the reads of a run's registers."""
+def read_promise(facts: Facts, consistency: str) -> tuple[bool | None, str]:
+    """Return whether the system promises that reads of this consistency are linearizable, and a sentence on that."""
+    consistency = consistency or next(iter(facts.consistencies), "")
+    if consistency not in facts.stale_reads:
+        return UNKNOWN_PROMISE
+    if why := facts.stale_reads[consistency]:
+        return False, f"{facts.title} does not promise linearizable reads here: {why}"
+    return True, f"{facts.title} promises that these reads are linearizable"
+
+
+def check_reads(
+    history: RunHistory, *, strict: bool = False, promise: tuple[bool | None, str] = UNKNOWN_PROMISE
+) -> tuple[ReadsVerdict, Finding]:
+    """Check the reads of a run's registers; ``promise``: see `read_promise`."""
     every, culprits = history.log.of(Kind.REGISTER_READ), list[Operation]()
     reads = list(islice(every, MOST_READS))
     dropped = sum(1 for _ in every)
     writes = [one for one in history.log.of(Kind.REGISTER_WRITE) if not dropped or one.start <= reads[-1].end]
     verdict = judge(writes, reads, history.faults, on_unexplained=culprits.append)
+    verdict = replace(verdict, promised=promise[0], promise=promise[1])
     if dropped:
         note = "; ".join(filter(None, (verdict.note, f"the last {dropped:,} reads were not checked")))
         verdict = replace(verdict, linearizable=False if verdict.unexplained else None, enough=False, note=note)
@@ -44,7 +59,7 @@ def check_reads(history: RunHistory, *, strict: bool = False) -> tuple[ReadsVerd
 
 
 def reads_finding(v: ReadsVerdict, *, strict: bool = False) -> Finding:
-    """Only ``strict`` fails a run: Confman and serializable reads don't promise linearizability."""
+    """A violation is a warning in the verdict. Only ``strict`` makes it a failure."""
     parts = [f"{v.stale:,} of {v.reads:,} reads stale"]
     if v.stale:
         nodes = short_names(tuple(v.stale_by_node))
@@ -58,9 +73,13 @@ def reads_finding(v: ReadsVerdict, *, strict: bool = False) -> Finding:
     parts += [f"{v.refused:,} reads failed"] * bool(v.refused)
     order = "not linearizable" if v.unexplained else "linearizable" if v.judged else "undecided"
     summary = f"{order}, {', '.join(parts)}" + f"; {v.note}" * bool(v.note)
+    violated = v.unexplained or v.stale > 0
+    summary += f"; {v.promise}" * (violated and bool(v.promise))
     finding = Finding(CHECK, Status.WARNING, summary, metrics={"reads": v.reads, "stale": v.stale})
     if v.unexplained and strict:
         return replace(finding, status=Status.FAILED, exit_code=EXIT_UNEXPLAINED_READ, brief="reads unexplained")
+    if violated and v.promise:  # runs saved up to 0.3.0 have none, and keep their verdict
+        return replace(finding, brief="stale reads" if v.stale else "reads unexplained")
     if v.judged and not v.unexplained:
         return replace(finding, status=Status.PASSED)
     return replace(finding, brief="reads undecided" * strict)

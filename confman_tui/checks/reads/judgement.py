@@ -105,6 +105,10 @@ class ReadsVerdict:
     that there was none."""
     note: str = ""
     """Why there is no verdict, or only a partial one, in words."""
+    promised: bool | None = None
+    """Whether the system promises that these reads are linearizable; None: not known."""
+    promise: str = ""
+    """The same as a sentence, with the reason."""
 
     @property
     def judged(self) -> bool:

@@ -49,8 +49,8 @@ def _check_history(saved: SavedHistory, result: ScenarioResult) -> list[Finding]
         violations = Violations()
         verification = verify_again(history.log, replace(result.verification, asked=True), violations)
         findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))
-    if result.reads_verdict is not None and REGISTER_NAMESPACE not in saved.truncated:
-        findings.append(check_reads(history, strict=result.strict_reads)[1])
+    if (reads := result.reads_verdict) is not None and REGISTER_NAMESPACE not in saved.truncated:
+        findings.append(check_reads(history, strict=result.strict_reads, promise=(reads.promised, reads.promise))[1])
     # in part of a history, a missing operation would look like a violation
     findings += [truncation(Status.INCONCLUSIVE)] if saved.truncated else run_checks(history)
     nothing = "nothing to check: the run wrote nothing, and --check-reads was off"

@@ -111,6 +111,8 @@ def added_reads(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdict | None:
         broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MOST_BROKEN_KEYS],
         enough=all(verdict.enough for verdict in given),
         note="; ".join(dict.fromkeys(verdict.note for verdict in given if verdict.note)),
+        promised=oldest.promised,
+        promise=oldest.promise,
     )
 
 
