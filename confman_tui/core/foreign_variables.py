@@ -2,6 +2,8 @@
 
 import os
 
+from confman_tui.core.secret_variables import SECRET_VARIABLES
+
 FOR_OTHERS = (
     *("LOCUST_", "GEVENT_", "PROMETHEUS_MULTIPROC_DIR", "WEB_CONCURRENCY", "SSLKEYLOGFILE"),
     *("TEXTUAL_PRESS", "TEXTUAL_SCREENSHOT", "TEXTUAL_DRIVER", "TEXTUAL_THEME", "TEXTUAL_SHOW_RETURN"),
@@ -18,3 +20,5 @@ def clean_environment() -> None:
             del os.environ[name]
         elif name.startswith(ONE_LINE):
             os.environ[name] = value.rstrip("\r\n")
+    for name in SECRET_VARIABLES:
+        os.unsetenv(name)  # they stay in os.environ for the settings, but what a library starts does not inherit them

@@ -27,9 +27,9 @@ def test_a_disk_that_turns_slow_is_not_hidden_by_its_past():
 
 
 def test_consuls_summary_without_recent_values_is_skipped():
-    body = b'\nconsul_raft_leader_dispatchLog{quantile="0.99"} NaN'
+    body = b'# TYPE x summary\nconsul_raft_leader_dispatchLog{quantile="0.99"} NaN'
     body += b'\nconsul_raft_rpc_appendEntries_storeLogs{quantile="0.99"} 4.5\n'
-    assert HealthReader(CONSUL.metrics).read(body, Histogram(9), 0).fsync_p99_ms == 4.5
+    assert HealthReader(CONSUL.metrics).read(body, parse(body, CONSUL.metrics.series).flushes, 0).fsync_p99_ms == 4.5
 
 
 @pytest.mark.parametrize(

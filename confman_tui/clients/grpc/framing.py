@@ -138,6 +138,7 @@ class Channel:
         self._stream = -1
         self._closing = False
         self._unsent: bytes | memoryview = b""
+        self._last_flags = _END_STREAM
         self._initial_window = self._connection_window = self._stream_window = _DEFAULT_WINDOW
         self._frame_bytes = _DEFAULT_FRAME_BYTES
         self._consumed = self._stream_consumed = 0
@@ -162,12 +163,15 @@ class Channel:
         """Whether a call can start."""
         return self.ready and self.status is not None and not self._closing and self._stream < LAST_STREAM_ID
 
-    def start(self, headers: bytes, message: bytes) -> bytes:
-        """Begin a call with its `request_headers` and its only request message."""
+    def start(self, headers: bytes, message: bytes, *, keep_open: bool = False) -> bytes:
+        """Begin a call with its `request_headers` and its only request message.
+
+        A streaming call needs ``keep_open``: proxies cancel one that the client has half-closed, or start its timeout.
+        """
         if not self.reusable:
             raise NotProcessedError("the connection takes no more calls")
         stream = self._stream = self._stream + 2
-        self.status, self.headers = None, {}
+        self.status, self.headers, self._last_flags = None, {}, 0 if keep_open else _END_STREAM
         self.body.clear()
         self._stream_window, self._stream_consumed, self._control_frames = self._initial_window, 0, 0
         out = _frame(_HEADERS, _END_HEADERS, stream, headers)
@@ -178,10 +182,15 @@ class Channel:
         if size <= self._frame_bytes and size <= self._connection_window and size <= self._stream_window:
             self._connection_window -= size
             self._stream_window -= size
-            return out + _frame(_DATA, _END_STREAM, stream, data)
+            return out + _frame(_DATA, self._last_flags, stream, data)
         self._unsent = memoryview(data)
         out, self._held_ack = self._held_ack + out, b""  # the estimate lets the server widen its windows
         return out + self._send_more()
+
+    def finish(self) -> bytes:
+        """Half-close a call that was kept open, and ignore the rest of its response."""
+        self.status, self._last_flags = self.status or _OK, _END_STREAM
+        return _frame(_DATA, _END_STREAM, self._stream)
 
     def _send_more(self) -> bytes:
         frames = []
@@ -190,7 +199,7 @@ class Channel:
             self._connection_window -= size
             self._stream_window -= size
             self._control_frames = 0
-            frames.append(_frame(_DATA, 0 if self._unsent else _END_STREAM, self._stream, piece))
+            frames.append(_frame(_DATA, 0 if self._unsent else self._last_flags, self._stream, piece))
         return b"".join(frames)
 
     def take_message(self) -> bytes | None:
@@ -283,6 +292,7 @@ class Channel:
                     raise MalformedError("success before the request was complete")
                 self._closing, self._unsent = True, b""
             self.status = status
+            self._closing |= not self._last_flags  # or our half of the stream would stay open
 
     def _on_data(self, flags: int, stream: int, payload: bytes) -> bytes:
         self._consumed += len(payload)

@@ -36,6 +36,8 @@ class Route:
         metadata = [(METADATA[name.lower()], value) for name, value in headers if name.lower() in METADATA]
         self.headers = request_headers(secure, authority, f"/{PACKAGE}.{method.name}", metadata)
         self.streaming = method.streaming
+        self.one_reply = method.streaming and method.messages == "Lease"
+        """Whether it is a streaming call that is done with its first response message."""
         self.is_range = method.messages == "Range"
         self.encode = CODECS[f"{method.messages}Request"].encode
         self.decode = CODECS[f"{method.messages}Response"].decode

@@ -136,9 +136,14 @@ class GrpcTransport(LightTransport):
         channel = connection.channel
         while not channel.ready:
             await connection.progress()
-        connection.send(channel.start(route.headers, message))
+        connection.send(channel.start(route.headers, message, keep_open=route.streaming))
         while channel.status is None:
-            if (route.streaming and channel.body) or (route.is_range and len(channel.body) > LONG_BYTES):
+            if route.one_reply:
+                if reply := route.lines(channel):
+                    connection.send(channel.finish())
+                    self._release(origin, connection)
+                    return httpx.Response(200, stream=httpx.ByteStream(reply))
+            elif (route.streaming and channel.body) or (route.is_range and len(channel.body) > LONG_BYTES):
                 more = route.lines if route.streaming else LongRange(route, channel).more
                 return httpx.Response(200, stream=_Body(connection, more, lambda: self._release(origin, connection)))
             await connection.progress()

@@ -25,6 +25,13 @@ class Durations:
     """The slowest took at least this …"""
     slowest_at_most_ms: float = 0.0
     """… and at most this."""
+    p99_ms: float | None = None
+    """The highest p99 that the node reported itself, where it has no buckets to bound the slowest."""
+
+    @property
+    def peak_ms(self) -> float:
+        """The p99 if there is one, and otherwise the upper bound of the slowest."""
+        return self.slowest_at_most_ms if self.p99_ms is None else self.p99_ms
 
     @property
     def mean_ms(self) -> float | None:
@@ -38,6 +45,7 @@ class Durations:
             self.total_ms + more.total_ms,
             max(self.slowest_over_ms, more.slowest_over_ms),
             max(self.slowest_at_most_ms, more.slowest_at_most_ms),
+            max(filter(None, (self.p99_ms, more.p99_ms)), default=None),
         )
 
 
@@ -75,7 +83,7 @@ class NodeActivity:
     pending: int = 0
     """Most writes that waited for the cluster, as seen at the end of a span."""
     restarts: int = 0
-    """How often its counters restarted from zero. What it did between its last scrape and its end is lost."""
+    """How often its process was restarted. What it did between its last scrape and its end is lost."""
 
     def with_more(self, more: NodeActivity) -> NodeActivity:
         """The sum of both, from the earlier beginning to the later end."""

@@ -6,9 +6,10 @@ here. Their number and length are limited, since the parser's time grows with bo
 
 from __future__ import annotations
 
-from collections import Counter
+import re
+from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
-from math import isfinite
+from math import isfinite, isnan
 from typing import Final
 
 from prometheus_client.parser import text_string_to_metric_families
@@ -25,6 +26,8 @@ LARGEST: Final = 2**53
 """Of a count; larger ones are no longer exact."""
 
 _OF_HISTOGRAM: Final = tuple(f"_{part}{end}" for part in ("bucket", "sum", "count") for end in "{ ")
+_P99: Final = 'quantile="0.99"'
+_PROCESS_START: Final = re.compile(r"\nprocess_start_time_seconds (\d{1,12}(?:\.\d{1,20})?(?:e\+\d\d)?)\s")
 _NONE: Final = NodeTotals()
 
 
@@ -48,6 +51,7 @@ def parse(body: bytes, wanted: Mapping[str, Sequence[Series]]) -> NodeTotals:
     names = tuple(series.name for several in wanted.values() for series in several)
     lines = [line for line in text.split("\n") if line.startswith(names)]
     found: dict[str, int | Histogram] = {}
+    each: dict[tuple[str, str], Histogram] = {}
     left = MOST_LINES
     for field, several in wanted.items():
         is_histogram = isinstance(getattr(_NONE, field), Histogram)
@@ -59,19 +63,30 @@ def parse(body: bytes, wanted: Mapping[str, Sequence[Series]]) -> NodeTotals:
             if left < 0 or any(len(line) > LINE_CHARACTERS for line in used):
                 raise ExpositionError("far more lines than a node's metrics have")
             sums.add(_samples(used), series)
-        found[field] = Histogram(sums.count, sums.total_ms, sums.buckets) if is_histogram else sums.count
-    return NodeTotals(**found)  # type: ignore[arg-type]
+        found[field] = (
+            Histogram(sums.count, sum(sums.totals_ms.values(), 0.0), sums.buckets, sums.p99_ms)
+            if is_histogram
+            else sums.count
+        )
+        each |= {(field, name): Histogram(count, sums.totals_ms[name]) for name, count in sums.counts.items()}
+    started = _PROCESS_START.search(text)
+    return NodeTotals(**found, process_start=started and float(started[1]), series=each)  # type: ignore[arg-type]
 
 
 def gauge(body: bytes, series: Series) -> int:
-    """The present value of one metric in a node's answer; 0 if it is missing. Raises as `parse` does."""
+    """The present value of one metric in a node's answer; 0 if it is missing, -1 if it is negative. Raises as `parse`
+    does."""
+    if f"\n{series.name} -".encode() in body:
+        return -1
     return parse(body, {"pending": (series,)}).pending
 
 
 def _is_of(line: str, series: Series, is_histogram: bool) -> bool:
     if not line.startswith(series.name) or series.label not in line:
         return False
-    return any(part in line for part in _OF_HISTOGRAM) if is_histogram else line[len(series.name) :][:1] in "{ "
+    return (
+        any(part in line for part in (*_OF_HISTOGRAM, _P99)) if is_histogram else line[len(series.name) :][:1] in "{ "
+    )
 
 
 def _without_legacy_copies(lines: list[str]) -> list[str]:
@@ -91,21 +106,29 @@ class _Sums:
 
     def __init__(self) -> None:
         self.count = 0
-        self.total_ms = 0.0
+        self.counts: Counter[str] = Counter()
+        """By series, as are the totals."""
+        self.totals_ms: defaultdict[str, float] = defaultdict(float)
+        self.p99_ms: float | None = None
         self.buckets: Counter[float] = Counter()
 
     def add(self, samples: Sequence[Sample], series: Series) -> None:
         """Raises ExpositionError."""
         try:
             for sample in samples:
-                if sample.name.endswith("_bucket"):
+                name = f"{sample.name.removesuffix('_sum').removesuffix('_count')}{sample.labels}"
+                if "quantile" in sample.labels:
+                    if not isnan(sample.value):  # as it is while nothing happens
+                        self.p99_ms = max(self.p99_ms or 0.0, _number(sample.value) * series.ms)
+                elif sample.name.endswith("_bucket"):
                     self.buckets[float(sample.labels["le"]) * series.ms] += _whole(sample.value)
                 elif sample.name.endswith("_sum") and not series.name.endswith("_sum"):
-                    self.total_ms += _number(sample.value) * series.ms
+                    self.totals_ms[name] += _number(sample.value) * series.ms
                 elif series.largest:
                     self.count = max(self.count, _whole(sample.value))
                 else:
                     self.count += _whole(sample.value)
+                    self.counts[name] += _whole(sample.value)
         except (ValueError, KeyError, OverflowError) as error:
             raise ExpositionError("metrics with impossible values") from error
 

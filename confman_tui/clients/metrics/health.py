@@ -40,7 +40,7 @@ class HealthReader:
         if fsyncs.buckets:
             p99, latest = p99_between(base, fsyncs), p99_between(window[-1][1], fsyncs) if window else None
         else:
-            p99 = latest = max(self._summary_p99s(body), default=None)
+            p99 = latest = fsyncs.p99_ms
         window.append((at, fsyncs))
         peers = [(_REMOTE.search(labels), active) for labels, active in _samples(body, series.peers)]
         return HealthMetrics(
@@ -51,10 +51,6 @@ class HealthReader:
             commits=_value(body, series.commits),
             live_peers=tuple(peer[1].decode() for peer, active in peers if peer and active) if peers else None,
         )
-
-    def _summary_p99s(self, body: bytes) -> Iterator[float]:
-        for series in self._metrics.series.get("flushes", ()):
-            yield from (ms * series.ms for labels, ms in _samples(body, series.name) if b'quantile="0.99"' in labels)
 
 
 def p99_between(before: Histogram, after: Histogram) -> float | None:

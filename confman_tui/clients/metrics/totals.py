@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from math import inf
 
 from confman_tui.clients.metrics.activity import NO_DURATIONS, Durations, NodeActivity
+
+_START_JITTER_S = 1.5
+"""A process's start is computed from the machine's boot time, which moves in whole seconds."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,6 +20,8 @@ class Histogram:
     total_ms: float = 0.0
     buckets: Mapping[float, int] = field(default_factory=dict)
     """By upper bound in ms: how many took at most this long."""
+    p99_ms: float | None = None
+    """Of the last seconds, if the node publishes a summary instead of buckets."""
 
     def since(self, before: Histogram) -> Durations:
         """What was added since ``before``, which must be from the same process of the node."""
@@ -31,7 +36,8 @@ class Histogram:
                 break
             over = bound
         # none is longer than all together, and the slowest is no shorter than the mean
-        return Durations(count, total, max(over, min(total / count, at_most)), max(over, min(at_most, total)))
+        p99 = self.p99_ms and min(self.p99_ms, total)
+        return Durations(count, total, max(over, min(total / count, at_most)), max(over, min(at_most, total)), p99)
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,21 +56,27 @@ class NodeTotals:
     slow_applies: int = 0
     pending: int = 0
     """At this moment, unlike the others."""
+    process_start: float | None = field(default=None, compare=False)
+    """When the node's process was started, in seconds since the epoch; None if it does not say."""
+    series: Mapping[tuple[str, str], Histogram] = field(default_factory=dict, compare=False)
+    """By field and series name with labels: count and sum of each series that was added up."""
 
     def since(self, before: NodeTotals, began: float, ended: float) -> NodeActivity:
         """What the node did between two scrapes.
 
-        A counter that is lower than before shows that the node was restarted in between; all its counts are then newer
-        than the restart. (A restart is not noticed if the node does more in the seconds after it than ever before.)
+        After a restart, all counts are new. A node that does not tell when its process was started was restarted if
+        one of its counters fell. Otherwise only that series is new: Consul drops those that are idle.
 
         Args:
             before: the earlier scrape's totals.
             began: when the earlier scrape was sent, in seconds.
             ended: when this one was answered, in seconds.
         """
-        restarted = self._counts_below(before)
-        if restarted:
-            before = NodeTotals()
+        if self.process_start is None or before.process_start is None:
+            restarted = self._counts_below(before)
+        else:
+            restarted = abs(self.process_start - before.process_start) > _START_JITTER_S
+        before = NodeTotals() if restarted else self._without_dropped_series(before)
         return NodeActivity(
             began,
             ended,
@@ -82,7 +94,18 @@ class NodeTotals:
             restarts=int(restarted),
         )
 
+    def _without_dropped_series(self, before: NodeTotals) -> NodeTotals:
+        for (name, labelled), then in before.series.items():
+            if self.series.get((name, labelled), Histogram()).count < then.count:
+                total = getattr(before, name)
+                if isinstance(total, Histogram):
+                    total = replace(total, count=total.count - then.count, total_ms=total.total_ms - then.total_ms)
+                else:
+                    total -= then.count
+                before = replace(before, **{name: total})
+        return before
+
     def _counts_below(self, before: NodeTotals) -> bool:
-        counted = [item.name for item in fields(self) if item.name != "pending"]
+        counted = [item.name for item in fields(self) if item.name not in ("pending", "process_start", "series")]
         pairs = ((getattr(self, name), getattr(before, name)) for name in counted)
         return any(now.count < then.count if isinstance(now, Histogram) else now < then for now, then in pairs)

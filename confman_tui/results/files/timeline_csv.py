@@ -38,9 +38,10 @@ _GENERATOR = (
 _NODE_METRICS = (
     *("heartbeat_ms", "heartbeat_max_ms", "flush_ms", "flush_max_ms"),
     *("to_candidate", "to_leader", "to_follower", "pre_votes", "log_cut_bytes"),
+    *("heartbeat_p99_ms", "flush_p99_ms"),
 )
 """Of each node, in the second after it was asked for its metrics: every 5 s in calm. ``…_ms`` is the mean since it was
-asked before, ``…_max_ms`` an upper bound of the longest. Empty where there was none."""
+asked before, ``…_max_ms`` an upper bound of the longest, or else ``…_p99_ms`` the node's own p99."""
 
 
 def _columns(nodes: Sequence[str]) -> list[str]:
@@ -188,7 +189,7 @@ def _node_figures(activity: NodeActivity) -> dict[str, object]:
     for name, durations in (("heartbeat", activity.heartbeats), ("flush", activity.flushes)):
         if durations.mean_ms is not None:
             cells[f"{name}_ms"] = f"{durations.mean_ms:.2f}"
-            cells[f"{name}_max_ms"] = f"{durations.slowest_at_most_ms:.2f}"
+            cells[f"{name}_{'max' if durations.p99_ms is None else 'p99'}_ms"] = f"{durations.peak_ms:.2f}"
     return cells
 
 

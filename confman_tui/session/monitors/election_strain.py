@@ -72,6 +72,8 @@ class ElectionStrain:
 def _slow_words(what: str, slow: Durations | None) -> list[str]:
     if slow is None:
         return []
+    if slow.p99_ms is not None:
+        return [f"{what} took {slow.p99_ms:,.0f} ms (p99)"]
     low, high = round(slow.slowest_over_ms), slow.slowest_at_most_ms
     if isinf(high):
         return [f"{what} took more than {low:,} ms"]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import chain
 
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.results.graphs.model import Line, Point
@@ -19,7 +20,7 @@ _LEAST_MS = 5.0
 
 class HeartbeatPlot(TimePlot):
     """The leader's slowest heartbeat round and each node's slowest flush, in ms on a logarithmic axis: a level line for
-    the time between two scrapes. Metrics only have classes of durations, of which the upper bound is drawn."""
+    the time between two scrapes. It draws a histogram bucket's upper bound, or a summary's p99."""
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         """The graph to draw; None when no node reported any heartbeat round or flush in this period."""
@@ -28,12 +29,13 @@ class HeartbeatPlot(TimePlot):
             for node in history.nodes
         }
         beats = [point for spans in found.values() for point in _levels(spans, "heartbeats", axis)]
+        p99 = " p99" if any(span.flushes.p99_ms or span.heartbeats.p99_ms for span in chain(*found.values())) else ""
         flushes = [
-            Line(member_role(place), f"fsync {name_of(node, self.names)}", _levels(spans, "flushes", axis))
+            Line(member_role(place), f"fsync{p99} {name_of(node, self.names)}", _levels(spans, "flushes", axis))
             for place, (node, spans) in enumerate(found.items())
         ]
         # the heartbeats last, so that no flush hides them
-        return self._in_milliseconds([*flushes, Line("good", "heartbeat", beats)], axis, history, width, height)
+        return self._in_milliseconds([*flushes, Line("good", f"heartbeat{p99}", beats)], axis, history, width, height)
 
 
 def _levels(spans: Iterable[NodeActivity], field: str, axis: TimeAxis) -> list[Point | None]:
@@ -41,6 +43,6 @@ def _levels(spans: Iterable[NodeActivity], field: str, axis: TimeAxis) -> list[P
     points: list[Point | None] = []
     for span in spans:
         if (found := getattr(span, field)).count:
-            height = max(found.slowest_at_most_ms, _LEAST_MS)
+            height = max(found.peak_ms, _LEAST_MS)
             points += [(span.since - axis.start, height), (span.until - axis.start, height), None]
     return points

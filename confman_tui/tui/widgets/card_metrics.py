@@ -41,13 +41,14 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
 
 
 def _durations(what: str, found: Durations, rank: int, look: Look) -> Part:
-    """``fsync 3.2 ms, max ≤ 25``; if it was slow, the slowest one's time instead of the mean."""
+    """``fsync 3.2 ms, max ≤ 25`` or ``…, p99 9.1``; if it was slow and room is short, without the mean."""
     if found.mean_ms is None:
         return Part("")
-    mean, slowest = f"{what} {_number(found.mean_ms)} ms", f"≤ {_number(found.slowest_at_most_ms)}"
+    label, sign = ("max ", "≤") if found.p99_ms is None else ("", "p99")
+    mean, slowest = f"{what} {_number(found.mean_ms)} ms", f"{sign} {_number(found.peak_ms)}"
     slow = found.slowest_over_ms >= SLOW_MS
     short = f"{what} {slowest} ms" if slow else mean
-    return Part(f"{mean}, max {slowest}", look.warn if slow else look.text, rank, short, 5)
+    return Part(f"{mean}, {label}{slowest}", look.warn if slow else look.text, rank, short, 5)
 
 
 def _number(ms: float) -> str:
