@@ -132,6 +132,10 @@ def _run(resolved: Resolved) -> int:
         write_result(results_only(settings.output_dir, as_json=settings.json))
         return errors.EXIT_OK
     check_threads(_THREADS + _THREADS_OF_CHILD * (settings.workers + settings.demo * settings.demo_nodes))
+    if settings.locustfile_scenarios:
+        from confman_tui.load.locustfiles.process import check_locustfiles
+
+        check_locustfiles(settings)
     if (
         settings.headless
         or settings.command in (CAPACITY, CLEAN, DRILL, STATUS, SWEEP)

@@ -25,6 +25,7 @@ from confman_tui.load.targets import TargetBoard
 from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
 
 if TYPE_CHECKING:
+    from confman_tui.load.locustfiles.run import LocustfileRun
     from confman_tui.load.workers.master import Master
 
 
@@ -53,6 +54,8 @@ class Engine:
         """The present `confman_tui.load.run.Run` or ``DistributedRun``; changed by the engine's thread only."""
         self._master: Master | None = None
         """Holds the workers; changed by the engine's thread only."""
+        self._locustfile: LocustfileRun | None = None
+        """Loaded for the next run; changed by the engine's thread only."""
         self._worker_wait = False
         self.on_trouble: Callable[[str], None] = lambda sentence: None
         """Called at once, on the engine's thread, when a worker dies, is late or is refused, with a sentence."""
@@ -106,6 +109,16 @@ class Engine:
         self._post(partial(self._begin_waiting, plan, on_wait, future), future)
         return future
 
+    def load_locustfile(self, plan: RunPlan, registry_file: str) -> Future[str]:
+        """Start the workers for the next run, which must be of this plan, and let them import its locustfile.
+
+        The future gives the file's digest, or raises UsageError. `stop_run` makes it raise at once.
+        """
+        future: Future[str] = Future()
+        future.set_running_or_notify_cancel()
+        self._post(partial(self._begin_loading, plan, registry_file, future), future)
+        return future
+
     def stop_run(self, *, within_s: float | None = None) -> None:
         """End the present run: start no new requests and wait for those in flight, at most until they time out.
 
@@ -135,7 +148,7 @@ class Engine:
         """
         before = self._board.current
         self._board.publish(leader, ready, nodes, others)
-        if self._board.current is not before and self._master is not None:
+        if self._board.current is not before and (self._master is not None or self._locustfile is not None):
             self._post(self._send_targets)
 
     @property
@@ -207,6 +220,8 @@ class Engine:
                 command()
             if self._master is not None:
                 self._master.close()
+            if self._locustfile is not None:
+                self._locustfile.close()
             wake.stop()
             wake.close()
             hub.destroy(destroy_loop=True)
@@ -216,6 +231,8 @@ class Engine:
             self._master.cancel()
         if self._run is not None:
             self._run.stop(within_s)
+        elif self._locustfile is not None:
+            self._locustfile.abort()
 
     def _send_targets(self) -> None:
         """Pass the targets on to the workers, if the present run has any."""
@@ -261,6 +278,17 @@ class Engine:
 
         self._do(waited, future)
 
+    def _begin_loading(self, plan: RunPlan, registry_file: str, future: Future[str]) -> None:
+        from confman_tui.load.locustfiles.run import LocustfileRun
+
+        if not self._is_free(future):
+            return
+        if self._locustfile is not None:
+            self._locustfile.close()
+        self._locustfile = LocustfileRun(self._board, lambda sentence: self.on_trouble(sentence))
+        self._worker_wait = True
+        self._do(partial(self._locustfile.load, plan, registry_file), future)
+
     def _begin(
         self,
         plan: RunPlan,
@@ -297,6 +325,10 @@ class Engine:
         self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None
     ) -> Any:
         """The run of a plan: on the engine's own thread, or in workers."""
+        if plan.workload.locustfile:
+            assert self._locustfile is not None, "load_locustfile comes first"
+            self._locustfile.attach(plan, on_sample, observer)
+            return self._locustfile
         if plan.workers == 0:
             from confman_tui.load.run import Run
 

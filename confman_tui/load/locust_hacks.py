@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from types import SimpleNamespace
 from typing import Any
 
-from locust import runners
+from locust import argument_parser, runners
 from locust.user.task import LOCUST_STATE_STOPPING
 
 
@@ -31,6 +31,14 @@ def write_history_rows(writer: Any, at: float) -> None:
     writes its last rows when it is stopped.
     """
     writer._stats_history_data_rows(writer.stats_history_csv_writer, at)
+
+
+def custom_arguments(events: Any) -> list[str]:
+    """The flags that a locustfile adds to Locust's command line. Unnecessary once a parser can list its arguments."""
+    parser = argument_parser.get_empty_argument_parser(default_config_files=[])
+    known = len(parser._actions)
+    events.init_command_line_parser.fire(parser=parser)
+    return [(action.option_strings or [action.dest])[-1] for action in parser._actions[known:]]
 
 
 def send_stats(worker: Any) -> None:

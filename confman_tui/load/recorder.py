@@ -6,15 +6,27 @@ the users. What a second's figures are, `confman_tui.load.totals` computes, in w
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Protocol
 
 from confman_tui.load.causes import RequestFailure
-from confman_tui.load.context import RunContext
 from confman_tui.load.run_model import LOCUST_ROWS, OWN_CAUSES, Cause
+from confman_tui.load.schedule import Schedule
 from confman_tui.load.second import OperationCounts, SecondCounts, add_up
+from confman_tui.load.stalls import StallMeter
 from confman_tui.settings.workload import READ_KINDS
 
 _KINDS = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.items()}
+
+
+class UsersState(Protocol):
+    """What a second reports besides the requests that ended in it; see `confman_tui.load.context.RunContext`."""
+
+    in_flight: dict[int, float]
+    stalls: StallMeter
+    schedule: Schedule | None
+
+    def oldest_s(self, at: float) -> float:
+        """Return the age of the oldest request in flight, or 0."""
 
 
 class Recorder:
@@ -92,7 +104,7 @@ class Recorder:
     def cut(
         self,
         at: float,
-        context: RunContext,
+        context: UsersState,
         *,
         users: int,
         engine_cpu: float = 0.0,

@@ -161,6 +161,12 @@ class OperationSample:
     latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
     """Successful requests by latency in µs. Empty after `SecondSample.compacted`."""
 
+    @classmethod
+    def merged(cls, parts: Collection[OperationSample]) -> OperationSample:
+        """Return the sum of several, without percentiles."""
+        latencies = merged_latencies(part.latencies for part in parts)
+        return cls(sum(part.ok for part in parts), sum(part.failed for part in parts), latencies=latencies)
+
 
 def merged_latencies(parts: Iterable[Mapping[int, int]]) -> Mapping[int, int]:
     """The sum of several counts by latency. A single one is not copied."""
@@ -235,6 +241,8 @@ class SecondSample:
     """Numbers of the users that were hit. Empty after `compacted`."""
     still_stalled: int = 0
     """How many of those still wait at its end."""
+    named: Mapping[str, OperationSample] = field(default_factory=dict)
+    """As `RunOutcome.named`."""
 
     def of(self, kinds: Collection[OperationKind]) -> OperationSample:
         """The requests of these kinds together, without percentiles."""
@@ -246,9 +254,9 @@ class SecondSample:
     def compacted(self) -> SecondSample:
         """A copy without each operation's latencies: only files and thresholds need them, and samples stay in
         memory."""
-        return replace(
-            self, stalled=(), operations={kind: replace(part, latencies={}) for kind, part in self.operations.items()}
-        )
+        operations = {kind: replace(part, latencies={}) for kind, part in self.operations.items()}
+        named = {name: replace(part, latencies={}) for name, part in self.named.items()}
+        return replace(self, stalled=(), operations=operations, named=named)
 
     @property
     def ok(self) -> int:
@@ -366,6 +374,17 @@ class OperationOutcome:
 
 
 @dataclass(frozen=True, slots=True)
+class TaskError:
+    """The exceptions that a locustfile's code raised at one place."""
+
+    count: int
+    message: str
+    """Type and text of one of them."""
+    frames: tuple[str, ...]
+    """The traceback, outermost call first."""
+
+
+@dataclass(frozen=True, slots=True)
 class RunOutcome:
     """Totals of one run, from our own recorder. Latencies run from the intended start of each request; in a closed
     loop that is its actual start."""
@@ -425,6 +444,11 @@ class RunOutcome:
     """The longest that one user went without a success, think time excluded. None in runs saved by 0.2.0."""
     stalled_users: int = 0
     """How many users had a failed request or waited for at least a second."""
+    named: Mapping[str, OperationOutcome] = field(default_factory=dict)
+    """A locustfile's requests by type and name, such as ``GET /config``. `operations` counts them as gets and puts."""
+    task_errors: tuple[TaskError, ...] = ()
+    locustfile_exit_code: int = 0
+    """What a locustfile set as ``environment.process_exit_code``."""
 
     @property
     def rps(self) -> float:

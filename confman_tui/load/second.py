@@ -95,6 +95,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """This and the next two: see `confman_tui.load.stalls.Stalls`."""
     stalled: Annotated[list[Number], Meta(max_length=2 * MAX_USERS)] = []
     still_stalled: Users = 0
+    named: Annotated[dict[Text, OperationCounts], Meta(max_length=100)] = {}
+    """A locustfile's requests once more, by type and name."""
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
@@ -105,6 +107,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         for part in parts:
             for node, sent in part.by_node.items():
                 _add_operations(whole.by_node.setdefault(node, {}), sent)
+            _add_operations(whole.named, part.named)
             add_up(whole.uncorrected, part.uncorrected)
             add_up(whole.redirects, part.redirects)
             add_up(whole.failures, part.failures)
@@ -144,7 +147,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         )
 
 
-def _add_operations(into: dict[OperationKind, OperationCounts], more: Mapping[OperationKind, OperationCounts]) -> None:
+def _add_operations(into: dict[_Key, OperationCounts], more: Mapping[_Key, OperationCounts]) -> None:
     for kind, counts in more.items():
         if (held := into.get(kind)) is None:
             into[kind] = OperationCounts(dict(counts.latencies), counts.failed)

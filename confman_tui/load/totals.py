@@ -41,6 +41,8 @@ class _Sums:
         """By node and operation."""
         self.failed = Counter[tuple[str, OperationKind]]()
         """How many failed, likewise."""
+        self.named = defaultdict[str, LatencyCounts](LatencyCounts)
+        self.named_failed = Counter[str]()
         self.uncorrected = LatencyCounts()
         self.redirects = LatencyCounts()
         self.redirected = 0
@@ -53,6 +55,9 @@ class _Sums:
             for kind, counts in sent.items():
                 self.latencies[node, kind].add(counts.latencies)
                 self.failed[node, kind] += counts.failed
+        for name, counts in second.named.items():
+            self.named[name].add(counts.latencies)
+            self.named_failed[name] += counts.failed
         self.uncorrected.add(second.uncorrected)
         self.redirects.add(second.redirects)
         self.redirected += second.redirected
@@ -65,6 +70,9 @@ class _Sums:
         for part in (self, other):
             for key, counts in part.latencies.items():
                 whole.latencies[key] = LatencyCounts.merged(whole.latencies[key], counts)
+            for name, counts in part.named.items():
+                whole.named[name] = LatencyCounts.merged(whole.named[name], counts)
+            whole.named_failed.update(part.named_failed)
             whole.failed.update(part.failed)
             add_up(whole.failures, part.failures)
         whole.uncorrected = LatencyCounts.merged(self.uncorrected, other.uncorrected)
@@ -85,10 +93,8 @@ class _Sums:
         return {kind: self._of_operation(kind) for kind in OperationKind if kind in sent}
 
     def _of_operation(self, kind: OperationKind) -> OperationOutcome:
-        counts = self.of((kind,))
         failed = sum(count for (_, sent), count in self.failed.items() if sent is kind)
-        p50, p95, p99, p999 = percentiles_us(counts, (50.0, 95.0, 99.0, 99.9)).values()
-        return OperationOutcome(counts.total, failed, p50, p95, p99, p999, counts.greatest, encode(counts.histogram()))
+        return _operation_outcome(self.of((kind,)), failed)
 
     @property
     def requests(self) -> int:
@@ -195,6 +201,7 @@ class RunTotals:
             stalled=tuple(second.stalled),
             still_stalled=second.still_stalled,
             error_texts=texts,
+            named={name: _operation_sample(counts, None) for name, counts in second.named.items()},
         )
 
     def _add_stalls(self, second: SecondCounts) -> None:
@@ -238,6 +245,7 @@ class RunTotals:
             client_stall_s=round(self._stall_s, 6),
             stalled_users=len(self._stalled),
             operations=sums.by_operation(),
+            named={name: _operation_outcome(sums.named[name], sums.named_failed[name]) for name in sorted(sums.named)},
         )
 
     def _opening_outcome(self, ended: float, *, left_out: bool) -> Opening | None:
@@ -258,6 +266,11 @@ class RunTotals:
             rest_p50_us=rest_percents[50.0],
             rest_p99_us=rest_percents[99.0],
         )
+
+
+def _operation_outcome(counts: LatencyCounts, failed: int) -> OperationOutcome:
+    p50, p95, p99, p999 = percentiles_us(counts, (50.0, 95.0, 99.0, 99.9)).values()
+    return OperationOutcome(counts.total, failed, p50, p95, p99, p999, counts.greatest, encode(counts.histogram()))
 
 
 def _operation_sample(counts: OperationCounts, known: tuple[int | None, int | None] | None) -> OperationSample:

@@ -67,6 +67,8 @@ class Observer:
     """How often a node was asked for its metrics so far."""
     alert = False
     """Whether the watch is alert, as last reported."""
+    run_probe_s = 0.0
+    """`BookWrites.probe_s` of the next run."""
     _probing = _booking = _closed = _began = False
     _alert_since = _alert_s = _booking_since = _spawned = 0.0
     _last_words = _registers_run = ""
@@ -188,7 +190,7 @@ class Observer:
                 break
             except ClusterError as error:
                 self._on_trouble(str(error))
-        self._send(BookWrites(self._booking))
+        self._send(BookWrites(self._booking, self.run_probe_s))
         if self._probing:
             self._send(StartProbe())
         # Registers are not started again: the new process would repeat values that the old one wrote.
@@ -255,7 +257,7 @@ class Observer:
         if booking and not self._booking:
             self._booking_since = self._clock()
         self._booking = booking
-        self._send(BookWrites(booking))
+        self._send(BookWrites(booking, self.run_probe_s))
 
     async def stop_probe(self, within_s: float | None = None) -> None:
         """Stop the probe, and wait for its writes in flight until their deadline or for ``within_s`` seconds."""

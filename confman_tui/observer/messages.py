@@ -61,6 +61,8 @@ class BookWrites(msgspec.Struct, frozen=True, tag=True):
     """Whether probe writes get their own keys from now on, and are recorded in the log."""
 
     booking: bool
+    probe_s: float = 0.0
+    """Seconds between probe writes during a run that reports no writes of its own, unless ``--probe`` is set."""
 
 
 class BeAlert(msgspec.Struct, frozen=True, tag=True):

@@ -71,6 +71,7 @@ class Watch:
         self._pace = options.pace
         self._machine = ViewMachine(options.membership or options.nodes)
         self._running = False
+        self._run_probe_s = 0.0
         self._may_write = False
         """Whether writes besides the load's are allowed: the probe was started and is not off."""
         self._returning: set[str] = set()
@@ -150,7 +151,8 @@ class Watch:
                 await self._registers.end_returns()
                 await self._probe.stop()
                 self._outbox.put(ProbeStopped(), at_once=True)
-            case BookWrites(booking):
+            case BookWrites(booking, run_probe_s):
+                self._run_probe_s = run_probe_s
                 self._running = self._probe.booking = booking
                 self._set_pace()
             case BeAlert(reason):
@@ -235,6 +237,8 @@ class Watch:
     def _set_pace(self) -> None:
         alert = self._mode.alert
         probe_s = self._pace.probes_every(alert, self._running)
+        if self._pace.probe_s is None:
+            probe_s = probe_s or self._run_probe_s
         # acknowledgements of probe writes are checked soon after they come
         peace = self._running and not alert and not probe_s
         self._outbox.within_s = CALM_REPORT_WITHIN_S if peace else REPORT_WITHIN_S

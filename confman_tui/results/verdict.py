@@ -30,6 +30,7 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series, ThresholdState
 from confman_tui.results.statistics.repeats import runs_of
+from confman_tui.results.task_errors import CHECK as LOCUSTFILE
 from confman_tui.results.thresholds.words import failure_words
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -198,5 +199,7 @@ def _of_series(series: Series) -> Iterator[ExitReason]:
 
 def of_load(load: ScenarioResult) -> list[ExitReason]:
     """What the verdict on a drill takes from that on its load."""
-    found = [one for one in verdict_of(load).reasons if one.code != EXIT_NO_SUCCESS]
+    # a locustfile can fail while the rounds, which the probe measures, pass
+    of_locustfile = any(finding.check == LOCUSTFILE for finding in load.findings)
+    found = [one for one in verdict_of(load).reasons if of_locustfile or one.code != EXIT_NO_SUCCESS]
     return [replace(one, text=f"{DRILL_NAME}: {one.text}") for one in found]

@@ -11,6 +11,7 @@ from confman_tui.settings.demo_timing import settle_demo_timing
 from confman_tui.settings.fault_kinds import LINKS, ROLLING_RESTART, FaultKind
 from confman_tui.settings.fault_means import FLAGS, UNDOING, FaultMeans, names_peer
 from confman_tui.settings.fault_schedule import RandomFaults, parse
+from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.load import CAPACITY_SCENARIO, TRIAL_S
@@ -39,6 +40,7 @@ _WRITING_FLAGS = (
     "tier",
     "fresh",
     "workload",
+    "locustfile",
     "payload",
     "payload-kind",
     "check-reads",
@@ -49,7 +51,7 @@ _WRITING_FLAGS = (
 )
 _FLAGS_OF_A_RUN = (
     *("demo", "scenario", "fresh", "users", "rate", "reads", "duration", "payload", "nodes", "host"),
-    *("step", "warmup", "repeat", "entries", "threshold", "faults", "seed", "workload"),
+    *("step", "warmup", "repeat", "entries", "threshold", "faults", "seed", "workload", "locustfile"),
 )
 
 
@@ -60,6 +62,7 @@ def make_consistent(draft: Draft) -> None:
         UsageError: two settings contradict each other, or one needs another that is missing.
     """
     _settle_workload(draft)
+    _settle_locustfiles(draft)
     _settle_capacity(draft)
     _settle_scenarios(draft)
     _settle_drill_load(draft)
@@ -119,6 +122,18 @@ def _settle_workload(draft: Draft) -> None:
         draft.values["scenario_names"] = (*named, custom.name)
 
 
+def _settle_locustfiles(draft: Draft) -> None:
+    """Make a scenario of each ``--locustfile``. They run after those that the same source names, as a workload does."""
+    given = draft.values
+    paths = given["locustfiles"] if draft.command in BY_NAME["locustfile"].commands else ()
+    own = given["locustfile_scenarios"] = locustfile_scenarios(paths, given["workload_scenario"])
+    rank, rival = draft.rank("locustfile"), max(draft.rank("scenario"), draft.rank("workload"))
+    if own and rank >= rival:
+        given["scenario_names"] = (*(given["scenario_names"] if rank is rival else ()), *(one.name for one in own))
+    if own and draft.typed("locustfile"):
+        _refuse(draft, ["rate", "expect-workers", "writes"], "{flag} is not supported with --locustfile; leave it out")
+
+
 def _settle_capacity(draft: Draft) -> None:
     """A capacity search has one scenario, no faults, and its own defaults."""
     if draft.command != CAPACITY:
@@ -143,7 +158,8 @@ def _settle_scenarios(draft: Draft) -> None:
                 draft.use_default(name, draft.rank(name), "it is for new runs")
         draft.values["scenario_names"] = tuple(name.lower() for name in draft.values["scenario_names"] or ())
         return
-    workloads = dict.fromkeys(one.name for one in (*scenarios.PRESETS, draft.values["workload_scenario"]) if one)
+    own = (draft.values["workload_scenario"], *draft.values["locustfile_scenarios"])
+    workloads = dict.fromkeys(one.name for one in (*scenarios.PRESETS, *own) if one)
     known = values.choice((*scenarios.names(), *scenarios.GROUPS, *workloads))
     try:
         names = list(dict.fromkeys(map(known, draft.values["scenario_names"])))
@@ -158,13 +174,15 @@ def _settle_scenarios(draft: Draft) -> None:
 
 def _settle_drill_load(draft: Draft) -> None:
     """Only the flag chooses a drill's scenario: a variable or the settings file names those of benchmarks."""
-    if draft.command != DRILL or not draft.typed("scenario"):
+    if draft.command != DRILL or not (draft.typed("scenario") or draft.typed("locustfile")):
         return
-    (name, *others), custom = draft.values["scenario_names"], draft.values["workload_scenario"]
+    name, *others = draft.values["scenario_names"]
+    if others and draft.typed("locustfile"):
+        raise UsageError("--locustfile: a drill takes one locustfile, without --scenario or --workload")
     if others:
         raise UsageError("--scenario: a drill takes one scenario or one --workload")
-    if custom is None or custom.name != name:
-        draft.values["workload_scenario"] = scenarios.by_name(name)
+    own = {one.name: one for one in (draft.values["workload_scenario"], *draft.values["locustfile_scenarios"]) if one}
+    draft.values["workload_scenario"] = own.get(name) or scenarios.by_name(name)
 
 
 def _settle_cluster(draft: Draft) -> None:

@@ -100,8 +100,8 @@ class Setting:
 
     def parts(self, text: str) -> list[str]:
         """The texts of several values in one. No threshold begins with a digit, so a comma before one is a decimal
-        comma."""
-        return re.split(r",(?!\s*\d)", text) if self.by_scenario else text.split(",")
+        comma; one within braces is part of a request's name."""
+        return re.split(r",(?!\s*\d|[^{]*\})", text) if self.by_scenario else text.split(",")
 
     @property
     def flag(self) -> str:

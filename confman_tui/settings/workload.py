@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
+from pathlib import PurePath
 
 from confman_tui.settings.values import KB, MB
 
@@ -76,6 +77,10 @@ class Workload:
     """How many of the keys a list reads."""
     name: str = ""
     """Of a workload file or a preset; empty for a built-in scenario."""
+    locustfile: str = ""
+    """Absolute path of a locustfile, which decides what is sent: ``mix`` then only says that it may read and write."""
+    digest: str = ""
+    """Of the locustfile's code, once a run has imported it."""
 
     @classmethod
     def put_get(cls, write_share: float, think_s: tuple[float, float] = (0.0, 0.0)) -> Workload:
@@ -121,6 +126,8 @@ class Workload:
         """Everything that affects the results of a file or a preset, in one line; empty for a built-in scenario."""
         if not self.name:
             return ""
+        if self.locustfile:
+            return f"locustfile {PurePath(self.locustfile).name}, sha256 {self.digest}"
         total = sum(weight for _size, weight in self.value_sizes)
         sizes = ", ".join(f"{weight / total * 100:.3g} % {size:,} B" for size, weight in self.value_sizes)
         parts = (

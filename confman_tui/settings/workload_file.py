@@ -60,7 +60,7 @@ def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
     if given.get("list_size", 0) > keys:
         raise ValueError(f"list_size is {given['list_size']}, but there are only {keys} keys")
     workload = Workload(
-        name=given.get("name") or _name_from(stem),
+        name=given.get("name") or name_from(stem),
         mix=given["operations"],
         keys=keys,
         **{_RENAMED.get(field, field): value for field, value in given.items() if field in _OPTIONAL},
@@ -170,8 +170,8 @@ def _name(text: str) -> str:
     return name
 
 
-def _name_from(stem: str) -> str:
-    """A valid name for a file that states none."""
+def name_from(stem: str) -> str:
+    """Return a valid scenario name for a file that states none."""
     name = re.sub(r"[^a-z0-9]+", "-", stem.lower()).strip("-")
     if not name[:1].isalpha() or _is_reserved(name):
         name = f"workload-{name}"

@@ -94,13 +94,17 @@ class ConfmanApp(
 
     COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {ActionProvider}
     BINDINGS: ClassVar[list[BindingType]] = bindings(LIVE)
-    DISPATCHED: ClassVar[Dispatched] = dispatched(LIVE)
+    DISPATCHED: Dispatched = dispatched(LIVE)
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         """Raises `UsageError` when a key of ``options.keymap`` can't work."""
         super().__init__(session, options, lag=lag)
         self._loop_of_app: asyncio.AbstractEventLoop | None = None
         self._early_quit: QuitRequested | None = None
+        self.DISPATCHED = dispatched(self.TABLE)
+        for action in self.TABLE.actions:
+            if action.key and action.id.startswith(RUN) and action.id not in LIVE.by_id:  # a locustfile's
+                self.bind(action.key, action.command, description=action.label, show=False)
         self._ticks = 0
         self.run_fit = RunFit(self.window)
 

@@ -25,7 +25,7 @@ from confman_tui.tui.history.history import History
 from confman_tui.tui.keys.availability import Circumstances
 from confman_tui.tui.keys.hints import KeyHint, hints, start_keys
 from confman_tui.tui.keys.keymap import check_keymap
-from confman_tui.tui.keys.table import LIVE, RUN, KeyTable
+from confman_tui.tui.keys.table import LIVE, RUN, KeyTable, with_locustfiles
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import Mailbox
 from confman_tui.tui.screens.dashboard import Dashboard
@@ -60,7 +60,7 @@ class BaseApp(CrashKeepingApp):
     TITLE = "confman-tui"
     CSS_PATH: ClassVar[CSSPathType | None] = [STYLES / "dashboard.tcss", STYLES / "dialogs.tcss"]
     ALLOW_SELECT = False
-    TABLE: ClassVar[KeyTable] = LIVE
+    TABLE: KeyTable = LIVE
     """What its keys do."""
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
@@ -70,6 +70,8 @@ class BaseApp(CrashKeepingApp):
         super().__init__()
         self.session = session
         self.options = options
+        if options.locustfiles:
+            self.TABLE = with_locustfiles(options.locustfiles, options.keymap)
         self.state = self.first_state()
         self.history = History()
         self.window = TimeWindow(span=60.0)
@@ -100,7 +102,8 @@ class BaseApp(CrashKeepingApp):
 
     def first_state(self) -> UiState:
         """The state before the first event."""
-        catalogue = [replace(scenario, key=self.shown_key(f"{RUN}{scenario.name}")) for scenario in CATALOGUE]
+        scenarios = (*self.options.locustfiles, *CATALOGUE)
+        catalogue = [replace(scenario, key=self.shown_key(f"{RUN}{scenario.name}")) for scenario in scenarios]
         if self.options.workload is not None:
             # first, so that it is selected, and visible in a table that scrolls
             catalogue.insert(0, replace(self.options.workload, key=self.shown_key("workload")))

@@ -54,6 +54,7 @@ def run_interactive(resolved: Resolved, make_demo: MakeDemo) -> int:
             drill_fault=settings.fault,
             drill_rounds=settings.rounds,
             workload=settings.workload_scenario,
+            locustfiles=settings.locustfile_scenarios,
             thresholds=settings.thresholds,
             trial_s=settings.step_s if resolved.origins["step"].rank else TRIAL_S,
             sweep_sizes=settings.entries,

@@ -35,6 +35,7 @@ class UiOptions:
     """The numbers of entries that the sweep's dialog suggests."""
     workload: Scenario | None = None
     """What ``--workload`` describes."""
+    locustfiles: tuple[Scenario, ...] = ()
     thresholds: tuple[str, ...] = ()
     trial_s: float = TRIAL_S
     """What the dialog of a capacity search suggests."""

@@ -20,6 +20,7 @@ _DERIVED = {
     "payload_steps",
     "rate_steps",
     "workload_scenario",
+    "locustfile_scenarios",
 }
 """Fields that no setting fills by itself."""
 
@@ -104,6 +105,7 @@ _TEXTS = {
     "reads": "followers",
     "writes": "all",
     "workload": "ycsb-a",
+    "locustfile": __file__,
     "duration": "3s",
     "step": "4s",
     "warmup": "2s",

@@ -30,7 +30,7 @@ from confman_tui.load.targets import Targets
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.values import MAX_RATE
 
-PROTOCOL = 10
+PROTOCOL = 11
 """To be raised by one whenever the form of a message changes."""
 
 MOST_WRITES = 2_000

@@ -137,7 +137,7 @@ def _check_sums(counts: SecondCounts) -> None:
     for (kind, _cause, _text), count in counts.failures.items():
         sums[kind] += count
     ok = requests - failed
-    if sums != by_kind or sum(counts.uncorrected.values()) not in (0, ok):
+    if counts.named or sums != by_kind or sum(counts.uncorrected.values()) not in (0, ok):
         raise Implausible("requests that do not add up")
     if sum(counts.redirects.values()) > counts.redirected or counts.redirected > requests:
         raise Implausible("redirects that do not add up")
@@ -168,6 +168,7 @@ def check_plan(plan: RunPlan, share: WorkerShare) -> None:
         and 0 < plan.request_timeout_s <= _LONGEST_RUN_S
         and 0 < plan.keepalive_s <= _LONGEST_RUN_S
         and plan.csv_prefix is None
+        and not plan.workload.locustfile
         and len(plan.keys) <= _MOST_KEYS
         and len(plan.namespaces) <= _MOST_NAMESPACES
         and 0 <= share.index < share.count <= _MOST_WORKERS

@@ -6,13 +6,13 @@ computed figures are included, and the outcome's fields are not nested.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
 from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.load.generator_use import GAUGES, GeneratorUse
-from confman_tui.load.run_model import Cause, RunOutcome
+from confman_tui.load.run_model import Cause, OperationOutcome, RunOutcome
 from confman_tui.results.account import outages_by_elections
 from confman_tui.results.election_causes import cause_counts
 from confman_tui.results.files.election_files import (
@@ -80,7 +80,8 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "read_rps": _per_second(outcome.reads_ok, result),
         "write_rps": _per_second(outcome.writes_ok, result),
         "workload": result.workload,
-        "operations": _operations(result),
+        "operations": _operations(result, outcome.operations.items()),
+        "named_requests": [{"name": name, **part} for name, part in _operations(result, outcome.named.items()).items()],
         "p90_us": outcome.p90_us,
         "p9999_us": outcome.p9999_us,
         "per_node": dict(outcome.per_node),
@@ -150,7 +151,7 @@ def _per_second(count: int, result: ScenarioResult) -> float | None:
     return rounded(count / seconds, 3) if seconds > 0 else 0.0
 
 
-def _operations(result: ScenarioResult) -> dict[str, dict[str, Any]]:
+def _operations(result: ScenarioResult, parts: Iterable[tuple[str, OperationOutcome]]) -> dict[str, dict[str, Any]]:
     """The results of each operation that was sent, with the same field names as the scenario's."""
     return {
         str(kind): {
@@ -158,7 +159,7 @@ def _operations(result: ScenarioResult) -> dict[str, dict[str, Any]]:
             "rps": _per_second(part.ok, result),
             **{name: value for name, value in to_json(part).items() if name not in ("ok", "histogram")},
         }
-        for kind, part in result.outcome.operations.items()
+        for kind, part in parts
     }
 
 
@@ -335,6 +336,10 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "operations": {
             kind: {**part, "ok": part["requests"] - part["failures"], "histogram": histograms.get(kind, "")}
             for kind, part in document.get("operations", {}).items()
+        },
+        "named": {
+            part["name"]: {**part, "ok": part["requests"] - part["failures"], "histogram": ""}
+            for part in document.get("named_requests", ())
         },
         "by_node": [_node_fields(node) for node in document.get("by_node", ())],
         "uncorrected": uncorrected,

@@ -9,9 +9,10 @@ from confman_tui.results.findings import Ended, findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import Table, Tone
+from confman_tui.results.task_errors import CHECK as LOCUSTFILE
 
 GLYPHS = {Status.PASSED: "✓", Status.WARNING: "▲", Status.INCONCLUSIVE: "?", Status.FAILED: "✗"}
-_EVIDENCE_SHOWN = 2
+_EVIDENCE_SHOWN, _TRACEBACK_LINES = 2, 33
 _TONES: dict[Status, Tone] = {Status.PASSED: "good", Status.FAILED: "bad"}
 
 
@@ -30,7 +31,8 @@ def finding_lines(results: Sequence[Ended]) -> list[str]:
         for finding, name in [pair for pair in bad if pair[0].check == whole.check] or [(whole, "")]:
             lines.append(f"{GLYPHS[finding.status]} {finding_line(finding, name)}")
             if finding.status is Status.FAILED:
-                lines += [f"  {one_line(note, 600)}" for note in finding.evidence.notes[:_EVIDENCE_SHOWN]]
+                shown = _TRACEBACK_LINES if finding.check == LOCUSTFILE else _EVIDENCE_SHOWN
+                lines += [f"  {one_line(note, 600)}" for note in finding.evidence.notes[:shown]]
     return lines
 
 

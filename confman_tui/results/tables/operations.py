@@ -13,7 +13,8 @@ _PUT_GET = {OperationKind.GET, OperationKind.PUT}
 
 
 def operations_table(result: ScenarioResult) -> Table:
-    """A row per operation. Empty for the built-in scenarios that the totals of reads and writes describe."""
+    """A row per operation, or per request name of a locustfile. Empty for the built-in scenarios that the
+    totals of reads and writes describe."""
     outcome = result.outcome
     if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _PUT_GET):
         return NO_TABLE
@@ -23,7 +24,7 @@ def operations_table(result: ScenarioResult) -> Table:
             *(kind, count(part.requests), count(part.failures), rate(part.ok / seconds)),
             *map(milliseconds, (part.p50_us, part.p95_us, part.p99_us, part.max_us)),
         )
-        for kind, part in outcome.operations.items()
+        for kind, part in (outcome.named or outcome.operations).items()
     ]
     return Table("Operations", _HEADING, rows, (result.workload,), spare=("p95 ms", "max ms", "requests", "p50 ms"))
 
@@ -32,11 +33,12 @@ def live_operations_table(sample: SecondSample | None) -> Table:
     """The same for the last second of a run in progress."""
     if sample is None:
         return NO_TABLE
+    operations = [(str(kind), sample.operations[kind]) for kind in OperationKind if kind in sample.operations]
+    parts = sorted(sample.named.items()) or operations
     seconds = max(sample.end - sample.start, 1e-3)
     rows = [
         (kind, count(part.failed), rate(part.ok / seconds), milliseconds(part.p50_us), milliseconds(part.p99_us))
-        for kind in OperationKind
-        if (part := sample.operations.get(kind)) is not None
+        for kind, part in parts
     ]
     heading = ("operation", "failed", "req/s", "p50 ms", "p99 ms")
     return Table("Operations, last second", heading, rows, spare=("p50 ms",))

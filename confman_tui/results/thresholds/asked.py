@@ -14,13 +14,12 @@ from confman_tui.settings.setting import BENCH, CAPACITY, DRILL, SWEEP, WATCH
 from confman_tui.settings.workload import Workload
 
 _SETTING = "threshold"
-_WHAT_IT_DOES: dict[str, str] = {Of.WRITES: "only reads", Of.READS: "only writes"}
+_WHAT_IT_DOES: dict[object, str] = {Of.WRITES: "only reads", Of.READS: "only writes"}
 
 
 def asked_of(settings: Settings) -> tuple[Threshold, ...]:
     """Parse all thresholds of the settings; raises ThresholdError for an invalid one."""
-    workload = settings.workload_scenario.name if settings.workload_scenario else ""
-    return tuple(parse(text, workload) for text in settings.thresholds)
+    return tuple(parse(text, *(one.name for one in settings.own_scenarios)) for text in settings.thresholds)
 
 
 def check(resolved: Resolved) -> None:
@@ -116,7 +115,7 @@ def for_run(
 
 def every_run(settings: Settings) -> tuple[str, ...]:
     """Everything that the user can start on the screen."""
-    return (*names(), *(one.name for one in (*PRESETS, settings.workload_scenario) if one), DRILL_NAME)
+    return (*names(), *(one.name for one in (*PRESETS, *settings.own_scenarios)), DRILL_NAME)
 
 
 def _is_called(wanted: str, scenario: str) -> bool:
@@ -133,4 +132,6 @@ def workload_of(settings: Settings, name: str) -> Workload:
 
 
 def _has_figures(threshold: Threshold, workload: Workload) -> bool:
+    if threshold.request:
+        return bool(workload.locustfile)
     return not kinds_of(threshold.of.of).isdisjoint(workload.mix)

@@ -16,14 +16,14 @@ from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.core.percentiles import nearest_ranks, percentile
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.histogram import slots_of
+from confman_tui.load.run_model import merged_latencies
 from confman_tui.results.election_causes import cause_counts
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
-from confman_tui.results.thresholds.metrics import CAUSES, COUNTED_ANYWAY, Family, Of
-from confman_tui.settings.workload import OperationKind
+from confman_tui.results.thresholds.metrics import CAUSES, COUNTED_ANYWAY, Family, Named, Of, Selection
 
 _WORSE = {ThresholdState.HELD: 0, ThresholdState.OPEN: 1, ThresholdState.UNKNOWN: 2, ThresholdState.BROKEN: 3}
-_REQUESTS: dict[str, str] = {Of.READS: "read", Of.WRITES: "write", Of.ALL: "request"}
+_REQUESTS: dict[Selection, str] = {Of.READS: "read", Of.WRITES: "write", Of.ALL: "request"}
 
 
 def stands(
@@ -57,40 +57,43 @@ class Requests(Protocol):
 class _OfResult:
     """The requests of one kind in a result."""
 
-    def __init__(self, result: ScenarioResult, of: Of | OperationKind) -> None:
+    def __init__(self, result: ScenarioResult, of: Selection) -> None:
         outcome = result.outcome
         every_ok = outcome.requests - outcome.failures
-        totals: dict[str, tuple[int, int, str]] = {
+        totals: dict[Selection, tuple[int, int, str]] = {
             Of.ALL: (every_ok, outcome.failures, outcome.histogram),
             Of.READS: (outcome.reads_ok, outcome.reads_failed, outcome.read_histogram),
             Of.WRITES: (outcome.writes_ok, outcome.writes_failed, outcome.write_histogram),
             **{kind: (part.ok, part.failures, part.histogram) for kind, part in outcome.operations.items()},
         }
-        self.ok, self.failed, histogram = totals.get(of, (0, 0, ""))
+        parts = [totals.get(of, (0, 0, ""))]
+        if isinstance(of, Named):
+            parts = [(part.ok, part.failures, part.histogram) for part in of.among(outcome.named)]
+        self.ok, self.failed = sum(part[0] for part in parts), sum(part[1] for part in parts)
+        self._histograms = tuple(part[2] for part in parts)
         self.seconds = outcome.ended - outcome.started
         self._greatest = float(outcome.max_us or 0) or math.inf
         self._known: dict[float, int | None] = {}
         if self.ok == every_ok:  # there are no others
-            histogram = outcome.histogram
+            self._histograms = (outcome.histogram,)
             names = {50.0: "p50", 90.0: "p90", 95.0: "p95", 99.0: "p99", 99.9: "p999", 99.99: "p9999", 100.0: "max"}
             self._known = {percent: getattr(outcome, f"{name}_us") for percent, name in names.items()}
-        self._histogram = histogram
 
     def mean(self) -> float | None:
-        slots = _slots(self._histogram)
+        slots = _slots(self._histograms)
         return min(sum(map(mul, slots, slots.values())) / sum(slots.values()), self._greatest) if slots else None
 
     def at(self, percent: float) -> float | None:
         if (known := self._known.get(percent)) is not None:
             return float(known)
-        slots = _slots(self._histogram)
+        slots = _slots(self._histograms)
         return min(float(nearest_ranks(slots, [percent])[0]), self._greatest) if slots else None
 
 
 @lru_cache(maxsize=8)
-def _slots(histogram: str) -> Mapping[int, int]:
+def _slots(histograms: tuple[str, ...]) -> Mapping[int, int]:
     """Decoded once for all thresholds. Each slot counts with its greatest value: at most 0.1 % above the exact one."""
-    return slots_of(histogram) if histogram else {}
+    return merged_latencies(slots_of(histogram) for histogram in histograms if histogram)
 
 
 def final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
@@ -104,9 +107,13 @@ def final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
         return judged(threshold, *_of_stale_reads(threshold, result.reads_verdict))
     if family is Family.STALL:
         return judged(threshold, outcome.client_stall_s if outcome.requests else None, "client stall was not measured")
-    wrote = outcome.writes_ok + outcome.writes_failed > 0
+    wrote = outcome.writes_ok + outcome.writes_failed > 0 and not outcome.named  # a locustfile's are not recorded
     if family is Family.OUTAGES and not wrote and watch is not None and watch.pace.probe_s == 0.0:
-        return judged(threshold, None, "no writes: the run only reads, and --probe is off")
+        return judged(
+            threshold,
+            None,
+            "no writes: the run only reads, and --probe is off" if not outcome.named else "--probe is off",
+        )
     outages = [one.seconds for one in result.outages if one.start + one.seconds > outcome.started]
     requests = _OfResult(result, threshold.of.of)
     value = figure(threshold, requests, outages, result.elections, outcome.not_started, outcome.schedule_lag_s)
@@ -118,7 +125,7 @@ def _why_unknown(threshold: Threshold, requests: Requests) -> str:
         judged_causes = threshold.aggregation in CAUSES
         return "the causes of its elections were not checked" if judged_causes else "no election showed this step"
     what = _REQUESTS.get(threshold.of.of, f"{threshold.of.of} request")
-    if threshold.aggregation in ("rate", "rps"):
+    if threshold.aggregation in ("rate", "rps", "count"):
         return f"there was no {what}"
     return f"the result holds no histogram of its {what}s" if requests.ok else f"no {what} succeeded"
 
@@ -155,6 +162,8 @@ def figure(
 
 def _of_requests(threshold: Threshold, requests: Requests) -> float | None:
     ok, failed = requests.ok, requests.failed
+    if threshold.request and not ok + failed and threshold.window_s is None:
+        return None  # a mistyped name must not pass
     if threshold.aggregation == "count":
         return float(failed if threshold.of.family is Family.FAILURES else ok)
     if threshold.aggregation == "rate":

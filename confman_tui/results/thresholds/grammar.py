@@ -3,7 +3,7 @@
 The grammar is k6's (its documentation, "Thresholds": an aggregation, an operator, a number) with the metric in front.
 Units, windows, the scenario and ``abort`` are additions::
 
-    threshold   = [scenario ":"] metric "." aggregation [window] operator number [unit] ["abort"]
+    threshold   = [scenario ":"] metric ["{name:" request "}"] "." aggregation [window] operator number [unit] ["abort"]
     aggregation = "avg" | "min" | "med" | "max" | "p(" number ")" | "count" | "rate" | "rps" | "total"
     window      = "[" whole seconds "s" "]"
     operator    = "<" | "<=" | ">" | ">=" | "==" | "===" | "!="
@@ -20,11 +20,11 @@ from __future__ import annotations
 import operator
 import re
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from decimal import Decimal
 
 from confman_tui.results.model import Unit
-from confman_tui.results.thresholds.metrics import BY_NAME, PERCENTILE, Metric
+from confman_tui.results.thresholds.metrics import BY_NAME, PERCENTILE, Metric, Named
 from confman_tui.settings import scenarios
 from confman_tui.settings import values as numbers
 from confman_tui.settings.values import closest, shown
@@ -46,7 +46,9 @@ _NUMBER = re.compile(r"[0-9]+(?:[.,_][0-9]+| [0-9]{3}(?![0-9]))*")
 _PERCENT = re.compile(r"[0-9]+(?:[.,][0-9]+)?")
 _MOST_PERCENT_DECIMALS = 4
 _WORD = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
-_SCENARIO = re.compile(r"([^:<>=!\[\]()%]*):")
+_SCENARIO = re.compile(r"([^:<>=!\[\]()%{]*):")
+_NAME = re.compile(r"\{ *name *:(.+)\}", re.IGNORECASE)
+_WITH_NAMES = ("requests", "failures")
 _SPACES = re.compile(r"[ \t]*")
 _UNIT = re.compile(r"%|[^\W\d_]+")
 
@@ -85,6 +87,8 @@ class Threshold:
     """None: for all."""
     abort: bool = False
     """Whether it ends the run when it is broken."""
+    request: str = ""
+    """The name of a locustfile's requests that it is about; empty: all."""
 
     def __str__(self) -> str:
         before = f"{self.scenario}: " if self.scenario is not None else ""
@@ -96,12 +100,13 @@ class Threshold:
     def figure(self) -> str:
         """``write.p(99)``."""
         argument = f"({self.percent:.7g})" if self.percent is not None else ""
-        return f"{self.metric}.{self.aggregation}{argument}"
+        name = f"{{name:{self.request}}}" * bool(self.request)
+        return f"{self.metric}{name}.{self.aggregation}{argument}"
 
     @property
     def of(self) -> Metric:
         """Its metric."""
-        return BY_NAME[self.metric]
+        return replace(BY_NAME[self.metric], of=Named(self.request)) if self.request else BY_NAME[self.metric]
 
     @property
     def rank(self) -> float | None:
@@ -127,13 +132,13 @@ class Threshold:
         return OPERATORS[self.operator](value, self.limit)
 
 
-def parse(text: str, workload: str = "") -> Threshold:
-    """Parse a threshold. ``workload``: the name of a workload file, which it may be for.
+def parse(text: str, workload: str = "", *more: str) -> Threshold:
+    """Parse a threshold. ``workload``, ``more``: names of workload files and locustfiles, which it may be for.
 
     Raises:
         ThresholdError: it is invalid.
     """
-    return _Parser(text.lower(), workload).threshold()
+    return _Parser(text, (workload, *more)).threshold()
 
 
 def parse_saved(expression: str) -> Threshold:
@@ -142,9 +147,11 @@ def parse_saved(expression: str) -> Threshold:
 
 
 class _Parser:
-    def __init__(self, text: str, workload: str) -> None:
-        self._workloads = tuple(filter(None, (*(preset.name for preset in scenarios.PRESETS), workload)))
-        self._text = text
+    def __init__(self, text: str, workloads: Iterable[str]) -> None:
+        self._workloads = tuple(filter(None, (*(preset.name for preset in scenarios.PRESETS), *workloads)))
+        self._written = text
+        self._text = text.lower()
+        self._request = ""
         self._at = 0
 
     def threshold(self) -> Threshold:
@@ -154,7 +161,9 @@ class _Parser:
         sign = self._operator()
         amount, unit = self._limit(metric.units[aggregation])
         abort = self._abort()
-        return Threshold(metric.name, aggregation, sign, amount, unit, percent, window_s, scenario, abort)
+        return Threshold(
+            metric.name, aggregation, sign, amount, unit, percent, window_s, scenario, abort, self._request
+        )
 
     def _error(self, why: str, at: int | None = None) -> ThresholdError:
         return ThresholdError(self._text, self._at if at is None else at, why)
@@ -203,6 +212,8 @@ class _Parser:
             if not word:
                 raise self._error("a metric is expected, such as write.p(99)")
             words.append((word, at))
+            if self._text.startswith("{", self._at):
+                self._request_name(".".join(word for word, _ in words))
             if not self._take("."):
                 break
         aggregation, at = words.pop()
@@ -220,6 +231,13 @@ class _Parser:
             raise self._error(f"{name} has no {shown(aggregation)}; {_known(aggregation, known)}", at)
         percent = self._percent() if aggregation == PERCENTILE else None
         return metric, aggregation, percent
+
+    def _request_name(self, metric: str) -> None:
+        """Take ``{name:…}``, whose case is kept."""
+        written = _NAME.search(self._written)
+        if metric not in _WITH_NAMES or not self._take(_NAME) or written is None or not written[1].strip():
+            raise self._error("a request name is written requests{name:NAME}.p(99) or failures{name:NAME}.rate")
+        self._request = written[1].strip()
 
     def _percent(self) -> float:
         if not self._take("("):

@@ -13,10 +13,9 @@ from confman_tui.load.run_model import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.evaluation import figure, final, judged, stands
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.metrics import CAUSES, Family, Of
+from confman_tui.results.thresholds.metrics import CAUSES, Family, Named, Selection
 from confman_tui.results.thresholds.stretch import Stretch
 from confman_tui.results.thresholds.words import value_words
-from confman_tui.settings.workload import OperationKind
 
 SETTLES_S = 2.0
 """Averages, percentiles and rates over the whole run are not judged before this many seconds, while connections are
@@ -82,7 +81,7 @@ class LiveThresholds:
         self._seconds = 0.0
         """Seconds of the run so far, without the warm-up."""
         self._late_s = self._stall_s = 0.0
-        wanted: dict[tuple[Of | OperationKind, int | None], list[Threshold]] = {}
+        wanted: dict[tuple[Selection, int | None], list[Threshold]] = {}
         for one in thresholds:
             if one.of.windows:
                 wanted.setdefault((one.of.of, one.window_s), []).append(one)
@@ -140,6 +139,9 @@ class LiveThresholds:
         ended = []
         for one in self._watched:
             last = final(one.threshold, result) if one.threshold.window_s is None else self._windows_ended(one)
+            named = one.threshold.of.of
+            if isinstance(named, Named) and not named.among(result.outcome.named):
+                last = judged(one.threshold, None, f"there was no request named {named}")
             if one.aborted is not None:
                 # a threshold that ended the run stays broken, whatever the last requests do to its figure
                 broken = last if last.state is ThresholdState.BROKEN else one.aborted

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum, StrEnum
+from typing import TypeVar
 
 from confman_tui.cluster.elections import ElectionCause
 from confman_tui.results.model import Unit
@@ -14,6 +15,7 @@ PERCENTILE = "p"
 """The aggregation that has an argument: ``p(99)``."""
 CAUSES = tuple(cause.value for cause in ElectionCause)
 """The aggregations that count the elections of one cause."""
+_Row = TypeVar("_Row")
 _TREND = ("avg", "min", "med", "max", PERCENTILE)
 
 
@@ -25,10 +27,30 @@ class Of(StrEnum):
     ALL = "all"
 
 
-def kinds_of(of: Of | OperationKind) -> frozenset[OperationKind]:
+@dataclass(frozen=True, slots=True)
+class Named:
+    """A locustfile's requests of one name, as in ``requests{name:login}``."""
+
+    name: str
+    """With the request type (``GET login``), or without it for all types."""
+
+    def __str__(self) -> str:
+        return f"'{self.name}'"
+
+    def among(self, rows: Mapping[str, _Row]) -> list[_Row]:
+        """Return the matching rows of a sample's or an outcome's ``named``."""
+        return [row for label, row in rows.items() if self.name in (label, label.partition(" ")[2])]
+
+
+Selection = Of | OperationKind | Named
+
+
+def kinds_of(of: Selection) -> frozenset[OperationKind]:
     """The operations that a metric covers."""
     if isinstance(of, OperationKind):
         return frozenset((of,))
+    if isinstance(of, Named):
+        return frozenset()
     return {Of.READS: READ_KINDS, Of.WRITES: WRITE_KINDS, Of.ALL: frozenset(OperationKind)}[of]
 
 
@@ -55,7 +77,7 @@ class Metric:
     words: str
     """Its description."""
     family: Family
-    of: Of | OperationKind
+    of: Selection
     units: Mapping[str, Unit]
     """Units by aggregation."""
     field: str = ""

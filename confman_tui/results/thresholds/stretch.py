@@ -10,10 +10,9 @@ from operator import mul
 
 from confman_tui.core.percentiles import nearest_rank
 from confman_tui.load.histogram import LatencyCounts
-from confman_tui.load.run_model import SecondSample
+from confman_tui.load.run_model import OperationSample, SecondSample
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.metrics import Of, kinds_of
-from confman_tui.settings.workload import OperationKind
+from confman_tui.results.thresholds.metrics import Named, Selection, kinds_of
 
 SLACK_S = 0.5
 """Least length of a second within a window, since samples end some milliseconds late and a run's last one is cut off.
@@ -26,7 +25,7 @@ class Stretch:
     """The requests of one kind in the whole run, from the first second after the warm-up, or in its last full seconds.
     Its percentiles are found once a second, however many thresholds are about them."""
 
-    def __init__(self, of: Of | OperationKind, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
+    def __init__(self, of: Selection, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
         """
         Args:
             of: the kind.
@@ -38,7 +37,7 @@ class Stretch:
         self.seconds = 0.0
         self.filled = window_s is None
         """Whether there have been enough seconds."""
-        self._kinds = kinds_of(of)
+        self._of = of
         self._window_s = window_s
         self._percents = sorted({one.rank for one in thresholds if one.rank is not None})
         self._averaged = any(one.aggregation == "avg" for one in thresholds)
@@ -70,7 +69,8 @@ class Stretch:
 
     def _take(self, second: SecondSample, times: int) -> None:
         """Add (1) or remove (-1) a second."""
-        part = second.of(self._kinds)
+        of = self._of
+        part = OperationSample.merged(of.among(second.named)) if isinstance(of, Named) else second.of(kinds_of(of))
         latencies = part.latencies
         self.ok += times * part.ok
         self.failed += times * part.failed

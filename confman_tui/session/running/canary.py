@@ -37,7 +37,9 @@ async def write_canaries(cluster: Connection, run: ScenarioRun) -> None:
     """Write until the run's load has ended, if the workload needs them and its writes are verified."""
     keys, monitor = run.plan.key_space, cluster.monitor
     masks_losses = run.plan.workload.share(*WRITE_KINDS - {OperationKind.PUT})
-    if keys is None or not masks_losses or run.settings.verify.mode == "off":
+    # a locustfile's writes are not recorded, so without the probe there would be nothing to read back
+    unprobed = run.plan.workload.locustfile and run.settings.probe_s == 0
+    if not ((keys is not None and masks_losses) or unprobed) or run.settings.verify.mode == "off":
         return
     # Without nodes of its own to try, the probe writes only when it is nudged.
     probe = WriteProbe(
@@ -47,7 +49,7 @@ async def write_canaries(cluster: Connection, run: ScenarioRun) -> None:
         tuple,
         probe_s=INTERVAL_S,
         max_in_flight=_MAX_IN_FLIGHT,
-        run_id=keys.token,
+        run_id=keys.token if keys is not None else None,
     )
     probe.start()
     try:

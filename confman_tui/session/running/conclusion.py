@@ -15,6 +15,7 @@ from confman_tui.history.finding import Finding, Status
 from confman_tui.results.files.history_file import save_history, truncation
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.task_errors import locustfile_finding
 from confman_tui.session.events import CheckEnded, Phase
 from confman_tui.session.running.fault_conductor import wait_for_recovery
 from confman_tui.session.running.write_check import verify_run
@@ -50,6 +51,7 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
     # checks may compute for seconds, which must not block the session
     findings = await asyncio.to_thread(run_checks, history)
     findings += filter(None, _cluster_findings(run, started, outcome.ended))
+    findings += [locustfile_finding(outcome)] if run.plan.workload.locustfile else []
     reads = None
     if has_registers:
         reads, finding = await asyncio.to_thread(check_reads, history, strict=session.settings.check_reads == "strict")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from confman_tui.core.errors import UsageError
 from confman_tui.faults.confirmation import schedule_commands, unconfirmed
@@ -14,10 +15,12 @@ from confman_tui.load.run_model import RunPlan
 from confman_tui.session.events import Level
 from confman_tui.session.monitors.streams import planned_streams
 from confman_tui.session.running.fault_conductor import nodes_of_step, peer_of_step
+from confman_tui.session.running.locustfiles import refuse_unsupported
 from confman_tui.session.running.runs import planned_writes, schedule_of
 from confman_tui.session.session import Session
 from confman_tui.settings.fault_kinds import AWAY, LINKS, FaultKind
 from confman_tui.settings.fault_schedule import MAJORITY, FaultStep, Schedule
+from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.workloads.data.space import stored_bytes
 from confman_tui.workloads.streams.calls import stream_connections
 from confman_tui.workloads.support import check_workload
@@ -44,6 +47,7 @@ async def preflight(
     warnings: dict[str, None] = {}
     schedules: list[Schedule] = []
     for plan in plans:
+        refuse_unsupported(plan if fault is None else replace(plan, scenario=DRILL_NAME), settings)
         beside = stream_connections(*planned_streams(plan)[:2])
         check_workload(plan.scenario, plan.workload, cluster.system, plan.payload_bytes, plan.payload_kind)
         # remote workers raise their own limit

@@ -25,6 +25,7 @@ from confman_tui.session.running.canary import write_canaries
 from confman_tui.session.running.conclusion import conclude
 from confman_tui.session.running.fault_conductor import faults_conducted
 from confman_tui.session.running.fault_plan import faults_of_run, schedule_words
+from confman_tui.session.running.locustfiles import probe_interval_s, refuse_unsupported, with_locustfile_loaded
 from confman_tui.session.saving.run_recorder import STOPS_WITHIN_S, ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
@@ -118,7 +119,7 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
         access=replace(session.cluster.found.access_for(scenario.workload), account=session.cluster.client.account),
         rate=rate,
         warmup_s=(step.warmup_s if step is not None else None) or settings.warmup_s,
-        workers=settings.workers + settings.expect_workers,
+        workers=max(settings.workers + settings.expect_workers, 1 if scenario.workload.locustfile else 0),
         reads=Reads(settings.reads),
         writes=Reads(settings.writes) if settings.writes is not None else None,
         routing=_routing(settings, scenario),
@@ -208,8 +209,9 @@ def schedule_of(session: Session, plan: RunPlan, step: Step | None = None) -> Sc
 async def new_run(session: Session, plan: RunPlan, step: Step | None = None, schedule: Schedule = ()) -> ScenarioRun:
     """Prepare the workers and count the entries. The run itself begins with `Engine.run`. Returns soon after a stop,
     for which the caller must check. Raises UsageError if its writes would not fit into the cluster."""
+    refuse_unsupported(plan, session.settings)
     await session.wait_for_workers()
-    plan = await _with_own_keys(session, plan)
+    plan = await with_locustfile_loaded(session, await _with_own_keys(session, plan))
     await session.cluster.watch.prepare_run()
     entries_before = await session.cluster.count_entries() or 0  # None after a stop: the run will not begin
     space = await session.cluster.dataset.space() if plan.write_share else Space()
@@ -283,6 +285,7 @@ def announce(session: Session, run: ScenarioRun, *, number: int = 1, runs: int =
 def under_way(session: Session, run: ScenarioRun) -> Iterator[None]:
     """Within this context, incidents of the cluster are assigned to this run, and its writes are recorded."""
     cluster = session.cluster
+    cluster.monitor.observer.run_probe_s = probe_interval_s(run.plan)
     cluster.monitor.start_booking()
     session.set_run(run)
     cluster.incidents.load_changed()

@@ -15,6 +15,7 @@ from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.caught_up import Behind, CatchUp, awaited
 from confman_tui.cluster.states import ClusterView
 from confman_tui.history.write_verdict import UnreadNode, Verification
+from confman_tui.results.task_errors import UNVERIFIED
 from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
@@ -59,6 +60,8 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     if verification.checked and skipped:
         note = f"not read from {', '.join(skipped)} (no endpoint, or a learner)"
         verification = replace(verification, note="; ".join(filter(None, (verification.note, note))))
+    if run.plan.workload.locustfile and verification.checked:
+        verification = replace(verification, note="; ".join(filter(None, (verification.note, UNVERIFIED))))
     if verification.asked and session.late is not None:
         await session.late.keep(run, log, phantoms)
     run.findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))

@@ -51,17 +51,21 @@ class Settings(
     words: tuple[str, ...] = ()
     """The words after the command on the command line."""
 
+    @property
+    def own_scenarios(self) -> tuple[Scenario, ...]:
+        """The scenarios of ``--workload`` and ``--locustfile``."""
+        return tuple(filter(None, (self.workload_scenario, *self.locustfile_scenarios)))
+
     def scenario(self, name: str) -> Scenario:
-        """The workload file, preset or built-in scenario of this name; raises KeyError. A payload other than the
-        default replaces its value sizes."""
-        custom = self.workload_scenario
-        found = custom if custom is not None and custom.name == name else scenarios.by_name(name)
+        """The workload file, locustfile, preset or built-in scenario of this name; raises KeyError. A payload other
+        than the default replaces its value sizes."""
+        found = next((one for one in self.own_scenarios if one.name == name), None) or scenarios.by_name(name)
         return found.without_value_sizes() if self.payload_steps or self.payload_bytes != KB else found
 
     @property
     def drill_scenario(self) -> Scenario:
         """The load of a drill."""
-        return self.scenario(self.workload_scenario.name if self.workload_scenario else scenarios.DRILL_LOAD)
+        return self.scenario(self.own_scenarios[0].name if self.own_scenarios else scenarios.DRILL_LOAD)
 
     def hide(self, text: str) -> str:
         """A text in which the API key and the password are replaced."""
@@ -73,7 +77,7 @@ class Settings(
         """The settings as plain JSON values, without secrets."""
         document: dict[str, Any] = {}
         for item in fields(self):
-            if item.name in ("api_key", "worker_token", "password", "workload_scenario"):
+            if item.name in ("api_key", "worker_token", "password", "workload_scenario", "locustfile_scenarios"):
                 continue
             value = getattr(self, item.name)
             if isinstance(value, (Path, Verify)):

@@ -41,6 +41,16 @@ class RunOptions:
     )
     workload_scenario: Scenario | None
     """What ``workload`` describes."""
+    locustfiles: tuple[str, ...] = _option(
+        "--locustfile FILE",
+        BENCH_OR_DRILL,
+        "run your own locustfile as a scenario named after it (repeatable); keys A, B, … start them in the TUI, and "
+        "drills use it as their load",
+        lambda text: str(values.file(text)),
+        short="-f",
+        many=True,
+    )
+    locustfile_scenarios: tuple[Scenario, ...]
     users: int | None = _option(
         "--users N[,N…]",
         BENCH_OR_DRILL | {CAPACITY},

@@ -9,7 +9,7 @@ from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.settings.volume import Volume
 from confman_tui.tui import numbers, updates
 from confman_tui.tui.base_app import BaseApp
-from confman_tui.tui.keys.table import BY_ID, RUN
+from confman_tui.tui.keys.table import RUN
 from confman_tui.tui.screens.asks import SweepDialog
 from confman_tui.tui.screens.capacity import CapacityChoice, CapacityDialog
 from confman_tui.tui.screens.choice import ChoiceDialog
@@ -110,7 +110,8 @@ class RunActions(BaseApp):
 
     def action_choose_run(self) -> None:
         """Choose a scenario from a list: what a click on the keys of all scenarios does."""
-        choices = [(f"{self.shown_key(f'{RUN}{s.name}')}  {BY_ID[f'{RUN}{s.name}'].help}", s.name) for s in CATALOGUE]
+        runs = [action for action in self.TABLE.actions if action.id.startswith(RUN)]
+        choices = [(f"{self.shown_key(run.id)}  {run.help}", run.id.removeprefix(RUN)) for run in runs]
         self.push_screen(ChoiceDialog("run", "", tuple(choices)), self._run_chosen)
 
     def action_leftovers(self) -> None:

@@ -7,8 +7,8 @@ Bindings, palette, key bar and help are made from this table.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_KEY, Scenario
@@ -51,7 +51,7 @@ def describe_mix(scenario: Scenario) -> str:
     workload, share = scenario.workload, scenario.write_share
     what = {0.0: "reads", 1.0: "writes"}.get(share, f"{share * 100:.0f} % writes")
     if scenario.name == workload.name:
-        return what
+        return "locustfile" if workload.locustfile else what
     if workload.watchers or workload.leases:
         what = "watches" if workload.watchers else "leases"
     elif OperationKind.CAS in workload.mix:
@@ -165,6 +165,13 @@ class KeyTable:
 
 LIVE = KeyTable(ACTIONS, GROUPS)
 """The keys of the live screen."""
+
+
+def with_locustfiles(files: Iterable[Scenario], keymap: Mapping[str, str]) -> KeyTable:
+    """Return the dashboard's keys, and one for each locustfile that the settings file has not given away."""
+    taken = {key.strip() for keys in keymap.values() for key in keys.split(",")}
+    own = [replace(_scenario(one), key="" if one.key in taken else one.key, label=one.name) for one in files]
+    return KeyTable((*own, *ACTIONS), GROUPS)
 
 
 def binding_ids() -> frozenset[str]:

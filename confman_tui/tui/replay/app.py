@@ -54,9 +54,9 @@ class RecordedLag(LagMeter):
 class ReplayApp(ConfmanApp, inherit_bindings=False):
     """A replay. `run` gives the exit code; ``crash`` holds a defect's exception."""
 
-    TABLE: ClassVar[KeyTable] = REPLAY
+    TABLE: KeyTable = REPLAY
     BINDINGS: ClassVar[list[BindingType]] = bindings(REPLAY)
-    DISPATCHED: ClassVar[Dispatched] = dispatched(REPLAY)
+    DISPATCHED: Dispatched = dispatched(REPLAY)
 
     def __init__(
         self, recording: RecordedEvents, options: UiOptions, *, real: Clock = now, lag: LagMeter | None = None

@@ -1,0 +1,176 @@
+"""Counts the requests and exceptions of a locustfile's users, in a worker. All that the file can name is bounded."""
+
+from __future__ import annotations
+
+import re
+import traceback
+from collections.abc import Callable
+from dataclasses import replace
+from functools import wraps
+from typing import Any
+
+from gevent import getcurrent
+from locust.exception import CatchResponseError, StopTest, StopUser
+from locust.stats import RequestStats
+
+from confman_tui.clients.node_names import short_names
+from confman_tui.core.clock import now
+from confman_tui.load.causes import RequestFailure, of_error
+from confman_tui.load.locustfiles.loader import is_library
+from confman_tui.load.recorder import Recorder
+from confman_tui.load.run_model import Cause, RunPlan, TaskError
+from confman_tui.load.schedule import Schedule
+from confman_tui.load.second import OperationCounts, SecondCounts
+from confman_tui.load.stalls import StallMeter
+from confman_tui.load.workers.messages import plain
+
+MAX_NAMES, MAX_ERROR_TEXTS, MAX_TRACEBACKS, MAX_FRAMES = 50, 40, 10, 10
+OTHER = "(other)"
+"""Replaces the names and texts beyond those limits."""
+_READ_METHODS = frozenset(("GET", "HEAD", "OPTIONS", "LIST", "READ"))
+_TROUBLE = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT))
+
+
+class Meter:
+    """A listener of Locust's events, and the source of a worker's seconds."""
+
+    schedule: Schedule | None = None
+    """A locustfile is always a closed loop."""
+
+    def __init__(self, plan: RunPlan, stats: Any) -> None:
+        """Take over the logging into ``stats``, which the file's listeners may read: Locust's own is unbounded."""
+        self.recorder = Recorder(now())
+        self.stalls = StallMeter()
+        self.in_flight: dict[int, float] = {}
+        """When each user's present HTTP request began."""
+        self.users: dict[Any, tuple[int, Any]] = {}
+        """Number and user, by greenlet."""
+        self.nodes: dict[str, str] = {}
+        """Short names by base URL."""
+        self.trouble = ""
+        """A failure that suggests an outage, until the worker has reported it."""
+        self.errors: dict[tuple[str, ...], TaskError] = {}
+        self.unsent: Any = RequestStats(use_response_times_cache=False)
+        """Locust's statistics since the last report."""
+        self._logs = [(one.log_request, one.log_error) for one in (stats, self.unsent)]
+        stats.log_request = stats.log_error = lambda *_: None
+        self._secret = plan.api_key
+        self._rows: dict[tuple[str, str], tuple[str, str, str, str]] = {}
+        self._texts: set[str] = set()
+        self._named: dict[str, OperationCounts] = {}
+        self._last_error: BaseException | None = None
+
+    def set_nodes(self, nodes: tuple[str, ...]) -> None:
+        """Set the nodes to which requests are attributed."""
+        self.nodes = dict(short_names(nodes))
+
+    def shown(self, text: object, longest: int = 200) -> str:
+        """Return the file's text as one safe line, without the API key."""
+        return plain(str(text).replace(self._secret, "(hidden)") if self._secret else str(text), longest)
+
+    def timed(self, request: Callable[..., Any], number: int) -> Callable[..., Any]:
+        """Wrap an HTTP client's ``request``: Locust has no event for a request's start, so one that hangs is unseen."""
+
+        @wraps(request)
+        def timed_request(*arguments: Any, **keywords: Any) -> Any:
+            self.in_flight[number] = at = now()
+            self.stalls.sent(number, at)
+            try:
+                return request(*arguments, **keywords)
+            finally:
+                self.in_flight.pop(number, None)
+
+        return timed_request
+
+    def oldest_s(self, at: float) -> float:
+        """Return the age of the oldest request in flight, or 0."""
+        return max(0.0, at - next(iter(self.in_flight.values()), at))
+
+    def on_request(
+        self, request_type: Any, name: Any, response_time: Any, response_length: Any, exception: Any = None, **more: Any
+    ) -> None:
+        """Count one of Locust's request events."""
+        method, name, label, kind = self._rows.get((request_type, name)) or self._new_row(request_type, name)
+        number, user = self.users.get(getcurrent(), (None, None))
+        url = more.get("url") or f"{getattr(user, 'host', '')}/"
+        node = "/".join(str(url).split("/", 3)[:3])
+        node = node if node in self.nodes else ""
+        took_ms = max(0.0, response_time or 0.0)
+        counts = self._named.get(label) or self._named.setdefault(label, OperationCounts())
+        failure = self._failure(exception, more.get("response"), node) if exception else None
+        self.recorder.on_request(kind, took_ms, failure, node=node)
+        for log_request, log_error in self._logs:
+            log_request(method, name, response_time, response_length or 0)
+            if failure is not None:
+                log_error(method, name, failure.text)
+        if failure is None:
+            took_us = int(took_ms * 1000)
+            counts.latencies[took_us] = counts.latencies.get(took_us, 0) + 1
+        else:
+            counts.failed += 1
+        if number is not None:
+            at = now()
+            self.stalls.sent(number, at - took_ms / 1000)
+            if failure is None:
+                self.stalls.succeeded(number, at, node)
+            else:
+                self.stalls.failed(number)
+
+    def _new_row(self, request_type: Any, name: Any) -> tuple[str, str, str, str]:
+        """Return method, name, both as one label, and whether it counts as a GET or a PUT."""
+        kind = "GET" if str(request_type).upper() in _READ_METHODS else "PUT"
+        if len(self._rows) >= MAX_NAMES:
+            return "", OTHER, OTHER, kind
+        method, shown = self.shown(request_type, 20).replace(" ", "_"), self.shown(name, 100)
+        row = self._rows[request_type, name] = (method, shown, f"{method} {shown}", kind)
+        return row
+
+    def _failure(self, error: Any, response: Any, node: str) -> RequestFailure:
+        status = getattr(response, "status_code", 0)
+        # the file may have replaced a connection error with a message of its own
+        cause = error if status else getattr(response, "error", None) or error
+        while isinstance(cause, BaseException) and of_error(cause).cause is Cause.OTHER:
+            cause = getattr(cause, "original", None) or cause.__cause__ or cause.__context__
+        if isinstance(status, int) and status >= 300:
+            failure = RequestFailure(Cause.ERROR_STATUS, f"{status} from {self.nodes.get(node, 'another host')}")
+        elif isinstance(cause, BaseException):
+            failure = of_error(cause)
+        else:
+            text = error if isinstance(error, CatchResponseError | str) else f"{type(error).__name__}: {error}"
+            failure = RequestFailure(Cause.OTHER, self.shown(re.sub("0x[0-9a-f]{6,}", "0x…", str(text))))
+        if failure.text not in self._texts and len(self._texts) >= MAX_ERROR_TEXTS:
+            failure = RequestFailure(failure.cause, OTHER)
+        else:
+            self._texts.add(failure.text)
+        if failure.cause in _TROUBLE or status in (503, 504):
+            self.trouble = f"a request failed: {failure}"
+        return failure
+
+    def on_exception(self, exception: BaseException | None, **_: Any) -> None:
+        """Count an exception of the file's code. Locust reports some in several ways; they count once."""
+        if exception is None or exception is self._last_error or isinstance(exception, StopUser | StopTest):
+            return
+        self._last_error, kind = exception, type(exception).__name__
+        places = [(frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(exception.__traceback__)]
+        key: tuple[str, ...] = (kind, str(places))
+        if key not in self.errors and len(self.errors) >= MAX_TRACEBACKS:
+            self.errors.setdefault(key := (OTHER,), TaskError(0, "further exceptions", ()))
+        if key not in self.errors:
+            frames = traceback.extract_tb(exception.__traceback__)
+            first = next((place for place, frame in enumerate(frames) if not is_library(frame.filename)), 0)
+            shown = frames[first:] if len(frames) - first <= MAX_FRAMES else [frames[first], *frames[1 - MAX_FRAMES :]]
+            lines = (self.shown(f"{one.filename}:{one.lineno} in {one.name}: {one.line}", 300) for one in shown)
+            self.errors[key] = TaskError(0, self.shown(f"{kind}: {exception}"), tuple(lines))
+        self.errors[key] = replace(self.errors[key], count=self.errors[key].count + 1)
+
+    def cut(self, at: float, users: int, lag_s: float) -> tuple[SecondCounts, dict[str, Any]]:
+        """Close the present second; returns its counts, and Locust's statistics in the form of a worker's report."""
+        second, stats = self.recorder.cut(at, self, users=users, hub_lag_s=lag_s), self.unsent
+        second.named, self._named = self._named, {}
+        report = {
+            "stats": stats.serialize_stats(),
+            "stats_total": stats.total.get_stripped_report(),
+            "errors": stats.serialize_errors(),
+        }
+        stats.errors = {}
+        return second, report

@@ -1,0 +1,127 @@
+"""Starts and ends a locustfile's worker, and checks a file by importing it in one."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import socket
+import tempfile
+from dataclasses import replace
+from pathlib import Path
+
+import gevent
+import gevent.os
+import gevent.socket
+
+from confman_tui.core.child_process.start import start
+from confman_tui.core.errors import UsageError
+from confman_tui.load.locustfiles import protocol
+from confman_tui.load.run_model import RunPlan
+from confman_tui.load.workers.clock_offset import anchor
+from confman_tui.load.workers.messages import plain
+from confman_tui.load.workers.plan import WorkerError
+from confman_tui.settings import Settings
+from confman_tui.settings.tiers import TIERS, namespaces_of
+from confman_tui.workloads.data.key_registry import write_registry
+
+IMPORT_S = 60.0
+"""Time limit of a file's import, and of its ``init`` listeners."""
+MAX_OUTPUT = 1 << 20
+"""Bytes of a worker's output that are saved: the last ones."""
+
+
+class WorkerProcess:
+    """One worker. Used on one thread, whose hub goes on while a method waits."""
+
+    def __init__(self, plan: RunPlan, index: int, registry_file: str) -> None:
+        """Start the process, which begins to import the file. Raises WorkerError."""
+        self.name = f"worker-{index + 1}"
+        self._plan = plan
+        self._output = bytearray()
+        ours, theirs = socket.socketpair()
+        self._pipe, sink = os.pipe()
+        try:
+            module = "confman_tui.load.locustfiles.worker"
+            self.process = start(module, str(theirs.fileno()), output=sink, inherit=[theirs.fileno()])
+        except OSError as error:
+            ours.close()
+            os.close(self._pipe)
+            raise WorkerError(f"{self.name} can't be started: {error.strerror or error}") from None
+        finally:
+            theirs.close()
+            os.close(sink)
+        self.process.close_input()  # input() must fail, not block
+        self._connection = gevent.socket.socket(fileno=ours.detach())
+        self.messages = protocol.incoming(self._connection)
+        self._reader = gevent.spawn(self._read_output)
+        self.send(protocol.Load(replace(plan, csv_prefix=None), index, registry_file, anchor()))
+
+    def send(self, message: protocol.Message) -> None:
+        """Send a message. That the worker is gone is noticed by whoever reads its messages."""
+        with contextlib.suppress(OSError):
+            protocol.send(self._connection, message)
+
+    def wait_until_loaded(self) -> str:
+        """Wait for `Loaded` and return its digest. Raises UsageError if the file can't be run."""
+        path = self._plan.workload.locustfile
+        with gevent.Timeout(IMPORT_S, UsageError(f"{path} did not finish loading within {IMPORT_S:g} s")):
+            loaded: protocol.Loaded | None = next(self.messages, None)
+        if loaded is None:
+            raise UsageError(f"{path} ended its worker while loading: {self.how_it_ended()}")
+        if loaded.error:
+            raise UsageError(plain(self._hidden(loaded.error), 600))
+        return loaded.digest
+
+    def how_it_ended(self) -> str:
+        """Return the exit code or signal in words, with the last line of output."""
+        self._reader.join(0.5)
+        last_line = self.output.strip().rpartition("\n")[2]
+        return self.process.how_it_ended() + f" ({plain(last_line, 200)})" * bool(last_line)
+
+    @property
+    def output(self) -> str:
+        """What the file printed and logged, without the API key."""
+        return self._hidden(self._output.decode(errors="replace"))
+
+    def _hidden(self, text: str) -> str:
+        return text.replace(self._plan.api_key, "(hidden)") if self._plan.api_key else text
+
+    def _read_output(self) -> None:
+        gevent.os.make_nonblocking(self._pipe)
+        while data := gevent.os.nb_read(self._pipe, 1 << 16):
+            self._output += data
+            del self._output[:-MAX_OUTPUT]
+            gevent.sleep(0.001)  # a file that prints without end must not keep this thread busy
+
+    def kill(self) -> None:
+        """Kill the worker and the processes that the file has started."""
+        with contextlib.suppress(OSError):
+            os.killpg(self.process.pid, signal.SIGKILL)
+
+    def close(self) -> None:
+        """Kill the worker, read the rest of its output, and free its descriptors."""
+        self.kill()
+        self.process.end(0.0)
+        self._reader.join(0.2)
+        self._reader.kill()
+        self.messages.close()
+        self._connection.close()
+        os.close(self._pipe)
+
+
+def check_locustfiles(settings: Settings) -> None:
+    """Import each file in a worker, with a stand-in for the key registry, as nothing is seeded yet.
+
+    Raises:
+        UsageError: a file can't be imported, or uses what is not supported.
+    """
+    namespaces = namespaces_of(TIERS[settings.tier])
+    with tempfile.TemporaryDirectory(prefix="confman-tui-") as folder:
+        registry = Path(folder) / "key-registry.json"
+        write_registry(registry, ((name, f"key-{n:012x}") for name in namespaces for n in range(100)))
+        for one in settings.locustfile_scenarios:
+            load = (one.name, one.users, one.duration_s, one.target, one.workload, settings.payload_bytes)
+            plan = RunPlan(*load, namespaces, (), settings.api_key, workers=1)
+            with contextlib.closing(WorkerProcess(plan, 0, str(registry))) as worker:
+                worker.wait_until_loaded()

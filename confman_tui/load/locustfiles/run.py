@@ -1,0 +1,225 @@
+"""One run of a locustfile, on the engine's thread: directs the workers and merges their seconds."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import gevent
+from gevent.event import Event
+from locust.env import Environment
+from locust.stats import setup_distributed_stats_event_listeners
+
+from confman_tui.core.clock import now
+from confman_tui.history.operation import OperationSink
+from confman_tui.load.locust_csv import CsvFiles
+from confman_tui.load.locustfiles.process import WorkerProcess
+from confman_tui.load.locustfiles.protocol import Finished, Raised, Report
+from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample, TaskError
+from confman_tui.load.targets import TargetBoard, Targets
+from confman_tui.load.workers.master import waited
+from confman_tui.load.workers.merged_seconds import MergedSeconds
+from confman_tui.load.workers.messages import BeginRun, EndRun, TroubleSeen, UseTargets
+
+STOP_S = 4.0
+"""A worker that has not reported its last second this long after the end is killed."""
+TEARDOWN_S = 15.0
+"""How long ``on_stop`` and the file's listeners may take after that."""
+_HURRIED_S = 1.5
+"""Both limits together when the program is ending."""
+_EXIT_S = 1.0
+"""Time for the file's ``atexit`` handlers."""
+
+
+class LocustfileRun:
+    """The engine calls `load`, then `attach` and `execute` as for any run, and `close` if it never begins."""
+
+    def __init__(self, board: TargetBoard, on_notice: Callable[[str], None]) -> None:
+        self.began: float | None = None
+        self._board = board
+        self._on_notice = on_notice
+        self._workers: list[WorkerProcess] = []
+        self._latest: dict[str, Report] = {}
+        self._errors: dict[str, list[TaskError]] = {}
+        self._exit_codes: dict[str, int] = {}
+        self._problems: list[str] = []
+        self._defect: BaseException | None = None
+        self._end = Event()
+        self._kill_at = float("inf")
+        self._environment: Any = Environment()
+        """Only holds Locust's statistics, for its CSV files."""
+        runner: Any = SimpleNamespace(exceptions={}, user_count=0)
+        self._environment.runner = runner
+        setup_distributed_stats_event_listeners(self._environment.events, self._environment.stats)
+
+    def load(self, plan: RunPlan, registry_file: str) -> str:
+        """Start the workers and wait until they are ready; returns the file's digest. Raises UsageError."""
+        try:
+            for index in range(plan.workers):
+                self._workers.append(WorkerProcess(plan, index, registry_file))
+            digest, *_ = [worker.wait_until_loaded() for worker in self._workers]
+            self._send(UseTargets(self._board.current))
+            for worker in self._workers:
+                worker.wait_until_loaded()
+        except BaseException:
+            self.close()
+            raise
+        return digest
+
+    def attach(self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None) -> None:
+        """Take the final plan and the receivers of the results."""
+        self._plan = plan
+        self._on_sample = on_sample
+        self._report_trouble: Callable[[str], None] = getattr(observer, "trouble", lambda what: None)
+
+    @property
+    def health(self) -> EngineHealth:
+        """Any thread."""
+        seconds = [report.counts for report in tuple(self._latest.values())]
+        users, in_flight = sum(one.users for one in seconds), sum(one.in_flight for one in seconds)
+        return EngineHealth(self.began is not None, self._end.is_set(), users, in_flight)
+
+    def stop(self, within_s: float | None = None) -> None:
+        """Stop the users; with ``within_s`` the program is ending, and the workers get little time."""
+        self._end.set()
+        if within_s is not None:
+            self._kill_at = min(self._kill_at, now() + within_s + _HURRIED_S)
+
+    def abort(self) -> None:
+        """Make `load` fail at once."""
+        for worker in self._workers:
+            worker.kill()
+
+    def set_rate(self, rate: float) -> None:
+        """Do nothing: a locustfile sets its own pace."""
+
+    def set_targets(self, targets: Targets) -> None:
+        """Move the users to their nodes, once they run."""
+        if self.began is not None:
+            self._send(UseTargets(targets))
+
+    def _send(self, message: BeginRun | EndRun | UseTargets) -> None:
+        for worker in self._workers:
+            worker.send(message)
+
+    def close(self) -> None:
+        """End the workers."""
+        workers, self._workers = self._workers, []
+        for worker in workers:
+            worker.close()
+
+    def execute(self) -> RunOutcome:
+        """Run the users to the end. Raises what broke in a greenlet of the run, or in ``on_sample``."""
+        plan, workers, prefix = self._plan, self._workers, self._plan.csv_prefix
+        files = CsvFiles(self._environment, prefix, full_history=plan.full_history) if prefix is not None else None
+        greenlets = [gevent.spawn(files.write_each_second)] if files is not None else []
+        try:
+            outcome = self._drive(greenlets)
+            gevent.killall(greenlets)
+            self.close()
+            if files is None:
+                return outcome
+            self._environment.runner.exceptions = {
+                place: {"count": one.count, "msg": one.message, "traceback": "\n".join(one.frames), "nodes": ["local"]}
+                for place, one in enumerate(outcome.task_errors)
+            }
+            written, log = files.finish(), Path(f"{prefix}_output.log")
+            with contextlib.suppress(OSError):  # a full disk is reported for the CSV files
+                log.write_text("".join(worker.output for worker in workers), encoding="utf-8")
+                written += (log,)
+            return replace(outcome, files=written, file_error=files.error)
+        finally:
+            gevent.killall(greenlets)
+            self.close()
+            if files is not None:
+                files.discard()
+
+    def _drive(self, greenlets: list[Any]) -> RunOutcome:
+        plan = self._plan
+        self.began = started = now()
+        ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
+        seconds = MergedSeconds(started, plan.warmup_s, self._on_sample, self._fail)
+        self._send(BeginRun(started))
+        self.set_targets(self._board.current)
+        readers = [gevent.spawn(self._read, worker, seconds) for worker in self._workers]
+        greenlets += readers
+        while not self._end.wait(0.05) and now() < ends and not all(reader.ready() for reader in readers):
+            seconds.pass_on_due()
+        stopped_at = now()
+        if stopped_at < ends:
+            self._send(EndRun())
+        self._end.set()
+        self._wait_for(readers, stopped_at)
+        seconds.pass_on_rest()
+        if self._defect is not None:
+            raise self._defect
+        ended = stopped_at if self._problems else seconds.ended
+        return replace(
+            seconds.totals.outcome(max(ended, seconds.ended), stopped_early=ended < ends - 0.01),
+            invalid="; ".join(self._problems[:3]),
+            task_errors=self._merged_errors(),
+            locustfile_exit_code=max(map(abs, self._exit_codes.values()), default=0),
+        )
+
+    def _wait_for(self, readers: list[Any], since: float) -> None:
+        """Wait for the workers to finish, and give up those that take too long."""
+        for worker, reader in zip(self._workers, readers, strict=True):
+            while not reader.ready():
+                stopped = worker.name in self._latest and self._latest[worker.name].last
+                if now() > min(self._kill_at, since + STOP_S + TEARDOWN_S * stopped):
+                    reader.kill()
+                    worker.kill()
+                    why = "on_stop or a listener did not return" if stopped else "a task did not yield"
+                    self._problems.append(f"{worker.name} was killed because {why}")
+                reader.join(0.05)
+
+    def _read(self, worker: WorkerProcess, seconds: MergedSeconds) -> None:
+        seconds.join(worker.name)
+        try:
+            for message in worker.messages:
+                self._on_message(worker.name, message, seconds)
+                if isinstance(message, Finished):
+                    waited(_EXIT_S, lambda: worker.process.poll() is not None)
+                    return
+            self._problems.append(f"{worker.name} ended during the run: {worker.how_it_ended()}")
+            self._on_notice(self._problems[-1])
+        except Exception as error:
+            self._fail(error)
+        finally:
+            seconds.leave(worker.name)
+
+    def _on_message(self, worker: str, message: object, seconds: MergedSeconds) -> None:
+        match message:
+            case Report(number, last, counts, stats):
+                self._latest[worker] = message
+                self._environment.runner.user_count = self.health.users
+                if counts.start >= (warm_at := seconds.started + self._plan.warmup_s) - 0.0005:
+                    self._environment.events.worker_report.fire(client_id=worker, data=stats)
+                    self._environment.stats.total.start_time = warm_at  # Locust's rates count from there
+                seconds.add(worker, number, counts, last=last)
+                seconds.pass_on_due()
+            case TroubleSeen(what=what):
+                self._report_trouble(what)
+            case Raised(errors):
+                known = {error.frames for error in self._merged_errors()}
+                self._errors[worker] = errors
+                for error in (error for error in errors if error.frames not in known):
+                    self._on_notice(f"{self._plan.scenario} raised {' at '.join((error.message, *error.frames[:1]))}")
+            case Finished(code):
+                self._exit_codes[worker] = code
+
+    def _merged_errors(self) -> tuple[TaskError, ...]:
+        """Return the exceptions of all workers, the most frequent first."""
+        merged: dict[object, TaskError] = {}
+        for error in (error for errors in self._errors.values() for error in errors):
+            key = error.message.partition(":")[0], error.frames
+            merged[key] = replace(error, count=error.count + (merged[key].count if key in merged else 0))
+        return tuple(sorted(merged.values(), key=lambda error: -error.count))
+
+    def _fail(self, error: BaseException) -> None:
+        self._defect = self._defect or error
+        self._end.set()

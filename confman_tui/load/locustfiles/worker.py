@@ -1,0 +1,213 @@
+"""The process that runs a locustfile. Its argument is the descriptor of its socket to the program.
+
+The file sees what it would under ``locust --headless``: a `LocalRunner`, the global events and monkey patching.
+"""
+
+from __future__ import annotations
+
+# isort: off
+import locust  # patches the standard library, so it comes before everything that uses sockets
+
+# isort: on
+import logging
+import os
+import socket
+import sys
+import threading
+import time
+from collections.abc import Iterator
+from typing import Any
+
+import gevent
+from gevent.event import Event
+from locust.runners import STATE_SPAWNING, STATE_STOPPED, LocalRunner
+
+from confman_tui.clients.tls import MACHINE_CAS, make_context
+from confman_tui.core.child_process.inside import EXIT_ORPHANED, end_with_program
+from confman_tui.core.clock import now
+from confman_tui.core.errors import UsageError
+from confman_tui.load.cpu_wait import waited_s
+from confman_tui.load.locustfiles import loader
+from confman_tui.load.locustfiles.meter import Meter
+from confman_tui.load.locustfiles.protocol import Finished, Load, Loaded, Raised, Report, incoming, send
+from confman_tui.load.targets import ROUTES, Targets
+from confman_tui.load.workers.clock_offset import ClockOffset
+from confman_tui.load.workers.messages import BeginRun, EndRun, TroubleSeen, UseTargets, plain
+
+TICK_S = 0.05
+STALLED_S = 1.0
+"""A request in flight for longer makes the program poll and probe faster."""
+ON_STOP_S = 1.0
+"""Requests of ``on_stop`` count if they end within this time."""
+
+
+class Runner(LocalRunner):
+    """Starts this worker's share of the users, each on the node that ``--reads`` chooses."""
+
+    def __init__(self, environment: Any, job: Load, meter: Meter) -> None:
+        super().__init__(environment)
+        self.worker_index, self.worker_count = job.index, job.plan.workers
+        self._meter = meter
+        self._route = ROUTES[job.plan.reads]
+        self._tls = job.plan.tls
+        self._targets = Targets()
+        self._next_number = 0
+
+    def follow(self, targets: Targets) -> None:
+        """Move each user to its node, unless the file has pointed its client elsewhere."""
+        self._targets = targets
+        self._meter.set_nodes(targets.nodes)
+        for number, user in self._meter.users.values():
+            node, client = self._route(targets, number) or user.host, getattr(user, "client", None)
+            if isinstance(client, locust.clients.HttpSession | locust.contrib.fasthttp.FastHttpSession):
+                client.base_url = node if client.base_url == user.host else client.base_url
+            user.host = node
+
+    def spawn_users(self, user_classes_spawn_count: dict[str, int], wait: bool = False) -> None:
+        """Start users as Locust does, with their host set before their ``__init__`` reads it."""
+        self.update_state(STATE_SPAWNING)
+        for name in (name for name, count in user_classes_spawn_count.items() for _ in range(count)):
+            number, self._next_number = self._next_number, self._next_number + 1
+            if number % self.worker_count == self.worker_index:
+                user = self._new_user(self.user_classes_by_name[name], number)
+                self._meter.users[user.start(self.user_greenlets)] = number, user
+
+    def _new_user(self, kind: Any, number: int) -> Any:
+        tls = self._tls
+        if tls != MACHINE_CAS and issubclass(kind, locust.FastHttpUser) and kind.ssl_context_factory is None:
+            context = make_context(tls)
+            kind.ssl_context_factory, kind.insecure = staticmethod(lambda *_, **__: context), tls.insecure
+        kind.host = self._route(self._targets, number) or self.environment.host
+        user = kind(self.environment)
+        user.host = user.host  # its own from now on
+        if isinstance(user, locust.HttpUser | locust.FastHttpUser):
+            client: Any = user.client
+            if hasattr(client, "request"):
+                client.request = self._meter.timed(client.request, number)
+            if tls != MACHINE_CAS and isinstance(user, locust.HttpUser):
+                client.verify = False if tls.insecure else tls.ca_file or True
+                client.cert = (tls.cert_file, tls.key_file) if tls.key_file else tls.cert_file
+        return user
+
+
+class Worker:
+    """Runs the users and reports each second. Only the main greenlet sends, so that no message is cut off."""
+
+    def __init__(self, connection: Any, job: Load, environment: Any) -> None:
+        self._connection = connection
+        self._job = job
+        self._environment = environment
+        self._meter = meter = Meter(job.plan, environment.stats)
+        self._runner = environment.runner = Runner(environment, job, meter)
+        self._offset_s = ClockOffset(job.clock_anchor).seconds
+        self._end = Event()
+        self._number = self._errors_sent = 0
+        self._used = self._usage()
+        environment.events.request.add_listener(meter.on_request)
+        environment.events.user_error.add_listener(meter.on_exception)
+        # Exceptions of listeners and of on_stop are only logged, and those that end a greenlet only printed.
+        for logger in (logging.getLogger(), logging.getLogger("locust.user.task")):
+            logger.addFilter(self._count_logged)
+        gevent.get_hub().print_exception = lambda context, kind, error, trace: meter.on_exception(error)
+
+    def _count_logged(self, record: logging.LogRecord) -> bool:
+        """Count an exception that Locust logs, and drop the record: there may be thousands per second."""
+        if record.levelno < logging.ERROR or not loader.is_library(record.pathname) or not sys.exception():
+            return True
+        self._meter.on_exception(sys.exception())
+        return False
+
+    def serve(self, messages: Iterator[Any]) -> None:
+        """Wait for the start, run to the end, and let the file's listeners finish."""
+        environment, runner = self._environment, self._runner
+        for message in messages:
+            if isinstance(message, UseTargets):
+                runner.follow(message.targets)
+                environment.host = environment.parsed_options.host = message.targets.for_leader(0)
+                environment.events.init.fire(environment=environment, runner=runner, web_ui=None)
+                send(self._connection, Loaded())
+            elif isinstance(message, BeginRun):
+                gevent.spawn(self._listen, messages)
+                self._run(message.started - self._offset_s)
+                environment.events.quitting.fire(environment=environment, reverse=True)
+                environment.events.quit.fire(exit_code=environment.process_exit_code or 0)
+                self._send_errors()
+                send(self._connection, Finished(int(environment.process_exit_code or 0)))
+                return
+
+    def _listen(self, messages: Iterator[Any]) -> None:
+        for message in messages:
+            if isinstance(message, UseTargets):
+                self._runner.follow(message.targets)
+            elif isinstance(message, EndRun):
+                self._end.set()
+        os._exit(EXIT_ORPHANED)
+
+    def _run(self, started: float) -> None:
+        plan, meter, runner = self._job.plan, self._meter, self._runner
+        ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
+        meter.cut(started, 0, 0.0)  # drops the requests of init listeners
+        self._used, lag_s = self._usage(), 0.0
+        runner.start(plan.users, spawn_rate=plan.users)
+        while True:
+            due = min(now() + TICK_S, started + self._number + 1, ends)
+            self._end.wait(max(0.0, due - now()))
+            at = now()
+            lag_s = max(lag_s, at - due)
+            if self._end.is_set() or at >= ends or runner.state == STATE_STOPPED:
+                break
+            meter.recorder.mark(at)
+            if trouble := meter.trouble or "a request is stalled" * (meter.oldest_s(at) > STALLED_S):
+                meter.trouble = ""
+                send(self._connection, TroubleSeen(0, plain(trouble)))
+            if at >= started + self._number + 1:
+                self._number = int(at - started)
+                self._report(at, runner.user_count, lag_s)
+                lag_s = 0.0
+        users, stopping = runner.user_count, gevent.spawn(runner.quit)
+        stopping.join(ON_STOP_S)
+        self._number += 1
+        self._report(at, users, lag_s, last=True)
+        stopping.join()
+
+    @staticmethod
+    def _usage() -> tuple[float, float, float]:
+        return now(), time.process_time(), waited_s(threading.get_native_id()) or 0.0
+
+    def _report(self, at: float, users: int, lag_s: float, *, last: bool = False) -> None:
+        second, stats = self._meter.cut(at, users, lag_s)
+        before, self._used = self._used, self._usage()
+        seconds, cpu, wait = (later - earlier for later, earlier in zip(self._used, before, strict=True))
+        name, seconds = f"worker-{self._job.index + 1}", max(seconds, 1e-3)
+        second.worker_cpu, second.worker_wait = {name: cpu / seconds}, {name: min(1.0, wait / seconds)}
+        second.start, second.end = second.start + self._offset_s, second.end + self._offset_s
+        self._send_errors()
+        send(self._connection, Report(self._number, last, second, stats))
+
+    def _send_errors(self) -> None:
+        errors = list(self._meter.errors.values())
+        if (count := sum(error.count for error in errors)) > self._errors_sent:
+            self._errors_sent = count
+            send(self._connection, Raised(errors))
+
+
+def main(descriptor: int) -> None:
+    """Import the file, report the result, and serve one run."""
+    os.set_inheritable(descriptor, False)
+    connection = socket.socket(fileno=descriptor)
+    messages = incoming(connection)
+    sys.stdout.reconfigure(line_buffering=True, errors="backslashreplace")  # type: ignore[union-attr]
+    job = next(messages)
+    try:
+        environment = loader.load(job)
+    except UsageError as error:
+        send(connection, Loaded(error=str(error).encode(errors="replace").decode()))
+        return
+    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
+    worker = Worker(connection, job, environment)
+    send(connection, Loaded(loader.digest(job.plan.workload.locustfile)))
+    worker.serve(messages)
+
+
+if __name__ == "__main__":
+    main(int(end_with_program()[0]))

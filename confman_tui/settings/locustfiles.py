@@ -1,0 +1,35 @@
+"""Turns the paths of ``--locustfile`` into scenarios. The files are only imported in workers."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable
+from dataclasses import replace
+from pathlib import Path
+from string import ascii_uppercase
+
+from confman_tui.core.errors import UsageError
+from confman_tui.settings.scenarios import Scenario, Target
+from confman_tui.settings.workload import Workload
+from confman_tui.settings.workload_file import name_from
+
+USERS, DURATION_S = 10, 15.0
+KEYS = ascii_uppercase
+"""The keys that start the files in the dashboard, in their order."""
+
+
+def locustfile_scenarios(paths: Iterable[str], workload: Scenario | None) -> tuple[Scenario, ...]:
+    """Return a scenario for each file. Raises UsageError if one is missing, or would share its name with another."""
+    files = dict.fromkeys(Path(path).absolute() for path in paths)
+    if len(files) > len(KEYS):
+        raise UsageError(f"--locustfile: {len(files)} files are too many; at most {len(KEYS)} are allowed")
+    taken, found = {workload.name: "--workload"} if workload else {}, []
+    for key, path in zip(KEYS, files, strict=False):
+        if not (path.suffix == ".py" and os.path.isfile(path)):  # noqa: PTH113 (it never raises)
+            raise UsageError(f"--locustfile: {path} is not a Python file; name an existing .py file")
+        name = name_from(path.stem)
+        if taken.setdefault(name, str(path)) != str(path):
+            raise UsageError(f"--locustfile: {path} and {taken[name]} are both the scenario {name}; rename one")
+        load = replace(Workload.put_get(0.5), name=name, locustfile=str(path))
+        found.append(Scenario(key, name, USERS, DURATION_S, Target.ANY, workload=load))
+    return tuple(found)
