@@ -1,0 +1,250 @@
+"""``-f``: ordinary locustfiles, run by the real program against real nodes."""
+
+import csv
+import json
+import re
+import shlex
+import signal
+import textwrap
+import urllib.request
+from pathlib import Path
+
+import psutil
+import pytest
+
+from confman_tui.results.files.summary import read_summary
+from tests.support.keys import ADMIN
+from tests.support.lying_servers import LyingCluster
+from tests.support.program import HEADLESS_DEMO, StartedProgram, run
+from tests.support.terminal import SCREEN_DEMO, TerminalProgram
+from tests.support.waiting import wait_for
+
+pytestmark = pytest.mark.heavy
+PAGE = (Path(__file__).parents[2] / ".github/LOCUSTFILES.md").read_text(encoding="utf-8")
+EXAMPLE = re.search(r"```python\n(.*?)```", PAGE, flags=re.DOTALL)[1]
+LONG_S = 180
+HEAD = "import os, time\nfrom locust import *\n"
+IDLE = """
+class Idle(HttpUser):
+    wait_time = constant(0.05)
+    @task
+    def look(self):
+        self.client.get("/health")
+"""
+
+
+def write(folder, text, name="own.py"):
+    (folder / name).write_text(HEAD + textwrap.dedent(text))
+
+
+def headless(nodes, folder, *flags, file="own.py"):
+    arguments = ["--headless", "--json", "--nodes", nodes, "-f", file, "--duration", "2", *flags]
+    done = run(arguments, folder, timeout_s=LONG_S)
+    assert done.stdout, done.stderr
+    return done, json.loads(done.stdout)["scenarios"][0]
+
+
+def by_name(row):
+    return {one["name"]: one for one in row["named_requests"]}
+
+
+def finding(row, check):
+    return next(one for one in row["findings"] if one["check"] == check)
+
+
+def test_the_example_of_the_manual_runs_and_leaves_no_key(node, tmp_path):
+    (tmp_path / "shop.py").write_text(EXAMPLE)
+    threshold = shlex.split(re.search(r"--threshold .*", PAGE)[0])
+    done, row = headless(node.urls[0], tmp_path, *threshold, "--report", "markdown", file="shop.py")
+    assert (done.returncode, row["name"], row["users"], row["failures"]) == (0, "shop", 10, 0), done.stderr
+    named = by_name(row)
+    assert (named["GET browse"]["requests"], named["PUT order"]["requests"]) == (row["reads_ok"], row["writes_ok"])
+    assert row["thresholds"][0]["value"] == pytest.approx(named["GET browse"]["p99_us"], rel=0.01)
+    assert row["verification"]["checked"] == row["verification"]["by_probe"] > 0
+    assert "own writes are not verified" in finding(row, "durability")["summary"]
+    assert finding(row, "locustfile")["status"] == "passed"
+    with (tmp_path / "results/small-shop_stats.csv").open() as file:
+        stats = {one["Name"]: one for one in csv.DictReader(file)}
+    assert int(stats["browse"]["Request Count"]) == row["reads_ok"]
+    assert float(stats["Aggregated"]["Requests/s"]) == pytest.approx(row["rps"], rel=0.3)
+    assert any("PUT order" in page.read_text() for page in (tmp_path / "results").rglob("*.md"))
+    assert read_summary(tmp_path / "results/small-shop_summary.json")[0].outcome.named.keys() == named.keys()
+    with urllib.request.urlopen(f"{node.urls[0]}/api/v1/configs") as response:
+        assert json.load(response) == []
+
+
+def test_classes_listeners_and_imports_work_in_several_workers(node, tmp_path):
+    (tmp_path / "beside.py").write_text("NAME = 'nap'\n")
+    write(
+        tmp_path,
+        """
+        import uuid
+        from beside import NAME
+        for event in ("init", "test_start", "test_stop", "quitting"):
+            getattr(events, event).add_listener(lambda event=event, **_: print("fired", event))
+        print("key", os.environ["BENCH_API_KEY"])
+
+        class Sleeper(User):
+            weight = 2
+            def on_start(self):
+                self.environment.events.request.fire(request_type="X", name="start", response_time=None, response_length=0)
+            @task
+            def nap(self):
+                with self.environment.events.request.measure("READ", NAME):
+                    time.sleep(0.1)
+
+        class Fast(FastHttpUser):
+            host = "http://127.0.0.1:1"
+            def on_stop(self):
+                print("stopped")
+            @task
+            def look(self):
+                self.client.get(f"/health?{uuid.uuid4()}")
+        """,
+    )
+    done, row = headless(node.urls[0], tmp_path, "--users", "6", "--workers", "2")
+    assert (done.returncode, row["failures"]) == (0, 0), done.stderr
+    named = by_name(row)
+    assert named["X start"]["requests"] == 4
+    assert named["(other)"]["requests"] > 0
+    assert len(named) <= 101
+    assert sum(one["requests"] for one in named.values()) == row["requests"] == row["per_node"][node.urls[0]]
+    output = (tmp_path / "results/small-own_output.log").read_text()
+    for line in ("fired init", "fired test_start", "fired test_stop", "fired quitting", "stopped", "key (hidden)"):
+        assert output.splitlines().count(line) == 2, output
+    assert "fired" not in done.stdout + done.stderr
+
+
+def test_exceptions_are_counted_with_their_tracebacks_and_fail_the_run(node, tmp_path):
+    write(
+        tmp_path,
+        """
+        events.test_start.add_listener(lambda **_: 1 / 0)
+        class Broken(HttpUser):
+            def on_stop(self):
+                raise OSError("in on_stop")
+            @task
+            def look(self):
+                self.client.get("/health")
+                if not hasattr(self, "raised"):
+                    self.raised = True
+                    raise ValueError(os.environ["BENCH_API_KEY"])
+                time.sleep(0.05)
+        """,
+    )
+    typo = "failures{name:/helth}.count==0"
+    done, row = headless(node.urls[0], tmp_path, "--users", "3", "--threshold", typo)
+    found = finding(row, "locustfile")
+    assert (row["state"], found["exit_code"], found["metrics"]) == ("failed", 1, {"exceptions": 7}), found
+    assert "3 × ValueError: (hidden)" in found["evidence"]["notes"]
+    assert any("own.py:13 in look" in note for note in found["evidence"]["notes"])
+    assert row["thresholds"][0]["state"] == "unknown"
+    assert "ZeroDivisionError" in (tmp_path / "results/small-own_exceptions.csv").read_text()
+    assert ADMIN not in done.stdout + done.stderr
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ("def broken(:\n", "own.py:3: SyntaxError"),
+        ("import beside\n", "beside.py:2: ModuleNotFoundError: No module named 'missing'"),
+        ("", "has no User class"),
+        ("os._exit(3)\n", "exited with code 3"),
+        (IDLE + "class Ramp(LoadTestShape):\n    def tick(self): pass\n", "load shapes are not supported (Ramp)"),
+        (
+            IDLE + "events.init_command_line_parser.add_listener(lambda parser: parser.add_argument('--mine'))\n",
+            "custom arguments are not supported (--mine)",
+        ),
+    ],
+    ids=["syntax", "import", "empty", "exit", "shape", "arguments"],
+)
+def test_a_file_that_cannot_run_is_refused_before_any_write(text, message, tmp_path, run_here):
+    write(tmp_path, text)
+    (tmp_path / "beside.py").write_text("\nimport missing\n")
+    writes = []
+    with LyingCluster(lambda *write: writes.append(write)) as cluster:
+        done = run_here(["--headless", "--nodes", cluster.nodes, "-f", "own.py"])
+    assert (done.returncode, writes, len(done.stderr.splitlines())) == (2, [], 1), done.stderr
+    assert message in done.stderr
+
+
+def test_compare_notices_a_changed_import(node, tmp_path):
+    write(tmp_path, "import beside\n" + IDLE)
+    ids = []
+    for text in ("A = 1", "A = 22"):
+        (tmp_path / "beside.py").write_text(text)
+        ids.append(headless(node.urls[0], tmp_path, "--duration", "0.5")[1]["run_id"])
+    compared = run(["compare", *ids], tmp_path)
+    assert len(set(re.findall(r"sha256\s+([0-9a-f]{12})", compared.stdout + compared.stderr))) == 2, compared
+
+
+def test_a_task_that_never_yields_blocks_neither_a_fault_nor_the_end(tmp_path):
+    write(tmp_path, "class Spin(User):\n    @task\n    def spin(self):\n        while True: pass\n")
+    flags = ["-f", "own.py", "--duration", "3", "--faults", "pause follower @1s for 1s", "--json"]
+    done = run([*HEADLESS_DEMO, *flags], tmp_path, timeout_s=LONG_S)
+    row = json.loads(done.stdout)["scenarios"][0]
+    assert done.returncode == 7, done.stderr
+    assert "a task did not yield" in row["invalid"]
+    assert [one["kind"] for one in row["faults"]] == ["pause", "resume"]
+
+
+@pytest.mark.linux
+def test_an_interrupt_ends_a_stuck_worker_and_its_children_and_none_had_the_key(node, tmp_path):
+    write(
+        tmp_path,
+        """
+        import subprocess
+        class Spin(User):
+            @task
+            def spin(self):
+                subprocess.Popen(["sleep", "300"])
+                open("kept", "w").close()
+                while True: pass
+        """,
+    )
+    program = StartedProgram(["--headless", "--nodes", node.urls[0], "-f", "own.py", "--duration", "5m"], tmp_path)
+    try:
+        wait_for((tmp_path / "kept").exists, program.said, LONG_S)
+        family = psutil.Process(program.process.pid).children(recursive=True)
+        assert "sleep" in [one.name() for one in family]
+        assert not [one for one in family if ADMIN in str((one.environ(), one.cmdline()))]
+        program.process.send_signal(signal.SIGINT)
+        assert program.wait_end() == 130
+        program.assert_nothing_left(temporary_too=False)
+        assert {one.name for one in tmp_path.glob("confman-tui*")} == set()
+    finally:
+        program.process.kill()
+
+
+def test_a_drill_is_measured_by_the_probe_and_fails_with_its_file(tmp_path):
+    write(tmp_path, IDLE + "        assert False\n")
+    done = run(["drill", *SCREEN_DEMO, "-f", "own.py", "--rounds", "1"], tmp_path, timeout_s=LONG_S)
+    assert done.returncode == 1, done.stderr
+    assert "exceptions in the locustfile" in done.stdout
+    assert "no round" not in done.stdout
+
+
+def test_the_dashboard_runs_a_file_whose_users_follow_the_leader_through_a_kill(tmp_path):
+    write(tmp_path, IDLE + "        print('TEARS', self.host)\n        open('hosts', 'a').write(self.host + '\\n')\n")
+    program = TerminalProgram([*SCREEN_DEMO, "-f", "own.py", "--reads", "leader", "--duration", "5m"], tmp_path)
+
+    def hosts():
+        return set((tmp_path / "hosts").read_text().split()) if (tmp_path / "hosts").exists() else set()
+
+    try:
+        program.wait_idle()
+        program.press("A")
+        wait_for(hosts, program.said, LONG_S)
+        before = hosts()
+        program.press("k")
+        wait_for(lambda: hosts() > before, program.said, LONG_S)
+        program.press("\r")
+        program.wait_shows("GET /health")
+        program.press("qs")
+        row = program.summary("own")
+        assert len([node for node in row["by_node"] if node["requests"] > node["failed"]]) > 1
+        assert row["failures_by_cause"]["refused"] > 0
+        assert row["elections"]
+        assert not program.shows("TEARS")
+    finally:
+        program.end()

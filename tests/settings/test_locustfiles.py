@@ -1,0 +1,59 @@
+"""``--locustfile`` as scenarios, and thresholds on request names."""
+
+import pytest
+
+from confman_tui.core.errors import UsageError
+from confman_tui.results.thresholds.asked import asked_of
+from confman_tui.results.thresholds.grammar import ThresholdError, parse
+from confman_tui.settings import command_line, resolve
+
+
+@pytest.fixture
+def settings(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    for name in ("a.py", "Read_Heavy.py", "read-heavy.py", "drill.py"):
+        (tmp_path / name).touch()
+
+    def of(*words):
+        parsed = command_line.parse(words)
+        return resolve(parsed.command, parsed.flags, {}).settings
+
+    return of
+
+
+def test_each_file_is_a_scenario_with_a_key(settings):
+    found = settings("--headless", "-f", "Read_Heavy.py", "--locustfile", "drill.py")
+    assert found.scenario_names == ("read-heavy", "workload-drill")
+    assert [(one.key, one.users, one.duration_s) for one in found.own_scenarios] == [("A", 10, 15), ("B", 10, 15)]
+    assert settings("--headless", "-f", "a.py", "--scenario", "read-1u").scenario_names == ("read-1u", "a")
+    assert settings("drill", "--demo", "-f", "a.py").drill_scenario.name == "a"
+
+
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        ("-f missing.py", "missing.py is not a Python file"),
+        ("-f Read_Heavy.py -f read-heavy.py", "both the scenario read-heavy"),
+        ("-f a.py --rate 5", "--rate is not supported"),
+        ("-f a.py --expect-workers 1", "--expect-workers is not supported"),
+        ("-f a.py --read-only --namespace x", "leave --locustfile out"),
+        ("capacity -f a.py", "--locustfile can't be used with confman-tui capacity"),
+        ("drill -f a.py -f drill.py", "a drill takes one locustfile"),
+    ],
+)
+def test_what_is_not_supported_is_refused_by_name(settings, words, message):
+    with pytest.raises(UsageError, match=message):
+        settings(*words.split())
+
+
+@pytest.mark.parametrize("name", ["GET /Config/{key}", "a, b: c", "/x?y=[1]"])
+def test_a_threshold_keeps_a_request_name_as_written(settings, name):
+    text = f"a: requests{{name:{name}}}.p(99)[2s]<5ms"
+    first, second = asked_of(settings("-f", "a.py", "--threshold", text, "--threshold", "failures{name:x}.count<1"))
+    assert (first.request, str(first), second.request) == (name, text, "x")
+
+
+@pytest.mark.parametrize("text", ["lost{name:x}.count<1", "requests{x}.max<1", "requests{name: }.max<1"])
+def test_only_requests_and_failures_take_a_name(text):
+    with pytest.raises(ThresholdError, match="a request name is written"):
+        parse(text)
