@@ -71,6 +71,7 @@ def test_a_line_that_may_be_copied_is_one(line, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name, text in re.findall(r"as `(\w+\.toml)`.*?```toml\n(.*?)```", PAGES[".github/HOWTO.md"], flags=re.DOTALL):
         Path(name).write_text(text, encoding="utf-8")
+    Path("shop.py").touch()
     line = line.replace("$NODES", "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3")
     words = shlex.split(line.partition(" > ")[0].removesuffix("&"), comments=True)
     parsed = parse(words[1:])

@@ -26,7 +26,7 @@ EXIT_INTERRUPTED = 130
 
 EXIT_CODES = {
     EXIT_OK: "passed, possibly with warnings",
-    EXIT_NO_SUCCESS: "a scenario had no successful request, or no round of a drill could be checked",
+    EXIT_NO_SUCCESS: "no request succeeded, a locustfile failed, or no round of a drill could be checked",
     EXIT_USAGE: "invalid usage or settings, or too few resources here or in the cluster",
     EXIT_NO_CLUSTER: "no cluster, no leader, or rejected credentials; worker: no master",
     EXIT_UNAVAILABLE: "a node did not come back after a fault, or a drill exceeded --max-unavailable",

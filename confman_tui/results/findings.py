@@ -48,7 +48,7 @@ def _derived(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:
     if (reads := added_reads(run.reads_verdict for run in runs)) is not None:
         yield reads_finding(reads, strict=any(map(_strict, runs)))
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
-    if any(run.outages or (run.watch and run.outcome.writes_ok) for run in scenarios):
+    if any(run.outages or (run.watch and _wrote(run)) for run in scenarios):
         yield downtime_finding([outage.seconds for run in scenarios for outage in run.outages])
     for drill in (run for run in runs if isinstance(run, DrillEnded)):
         # with --max-unavailable, the drill has a finding of its own
@@ -56,6 +56,11 @@ def _derived(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:
             yield downtime_finding([gap for gap in gaps if gap])
     if stalls := [run.stall for run in runs if run.stall]:
         yield stall_finding(max(stalls))
+
+
+def _wrote(run: ScenarioResult) -> bool:
+    """Return whether recorded writes would have shown downtime. Beside a locustfile, only the probe's are recorded."""
+    return bool(run.watch and run.watch.probe_writes) if run.outcome.named else run.outcome.writes_ok > 0
 
 
 def _strict(run: ScenarioResult | DrillEnded) -> bool:

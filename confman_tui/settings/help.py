@@ -69,6 +69,7 @@ _MOST_USED = {
             "headless",
             "scenario",
             "workload",
+            "locustfile",
             "users",
             "duration",
             "payload",
@@ -94,6 +95,7 @@ _BRIEFLY = {
     "threshold": "such as 'write.p(99)<50ms'; exit 9 if it fails",
     "output-dir": "results directory (default: results)",
     "workload": "a TOML file, ycsb-a, ycsb-b or kubernetes",
+    "locustfile": "your own locustfile as a scenario (repeatable)",
     "fault": "kill (default), pause, rolling-restart …",
     "entries": "key counts, such as 100,1000,5000",
 }

@@ -20,6 +20,7 @@ ROOT = Path(__file__).resolve().parents[2]
 ALL: dict[str, tuple[list[str], list[str]]] = {
     "observer_effect": ([], ["--repeat", "1", "--seconds", "6"]),
     "watch_cost": ([], ["--repeat", "1", "--seconds", "2", "--idle", "5"]),
+    "locustfile": ([], ["--repeat", "1", "--seconds", "2"]),
     "drawing_cost": ([], ["--rounds", "2"]),
     "read_check_cost": ([], ["--rounds", "2"]),
     "booking": ([], ["--writes", "1000000", "--pairs", "3", "--engine-pairs", "2", "--seconds", "2"]),

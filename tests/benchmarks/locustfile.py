@@ -7,7 +7,6 @@ measures its own rate, so both sides are counted in the same way. The target is 
 from __future__ import annotations
 
 import argparse
-import json
 import os
 import statistics
 import subprocess

@@ -87,7 +87,7 @@ def test_classes_listeners_and_imports_work_in_several_workers(node, tmp_path):
         class Sleeper(User):
             weight = 2
             def on_start(self):
-                self.environment.events.request.fire(request_type="X", name="start", response_time=None, response_length=0)
+                events.request.fire(request_type="X", name="start", response_time=None, response_length=0)
             @task
             def nap(self):
                 with self.environment.events.request.measure("READ", NAME):

@@ -161,7 +161,7 @@ def test_help_of_a_command_names_its_flags_only(command, capsys):
     text = capsys.readouterr().out
     for setting in SETTINGS:
         written = setting.env if setting.env_only else setting.flag
-        listed = re.search(rf"^  {written}( |$)", text, re.MULTILINE) is not None
+        listed = re.search(rf"^  (-\w, )?{written}( |$)", text, re.MULTILINE) is not None
         assert listed == (command in setting.commands), setting.flag
 
 

@@ -20,7 +20,7 @@ from confman_tui.load.locustfiles.loader import is_library
 from confman_tui.load.recorder import Recorder
 from confman_tui.load.run_model import Cause, RunPlan, TaskError
 from confman_tui.load.schedule import Schedule
-from confman_tui.load.second import OperationCounts, SecondCounts
+from confman_tui.load.second import LONGEST_TEXT, OperationCounts, SecondCounts
 from confman_tui.load.stalls import StallMeter
 from confman_tui.load.workers.messages import plain
 
@@ -115,6 +115,7 @@ class Meter:
                 self.stalls.succeeded(number, at, node)
             else:
                 self.stalls.failed(number)
+                self.stalls.thinks(number, at)
 
     def _new_row(self, request_type: Any, name: Any) -> tuple[str, str, str, str]:
         """Return method, name, both as one label, and whether it counts as a GET or a PUT."""
@@ -132,7 +133,9 @@ class Meter:
         while isinstance(cause, BaseException) and of_error(cause).cause is Cause.OTHER:
             cause = getattr(cause, "original", None) or cause.__cause__ or cause.__context__
         if isinstance(status, int) and status >= 300:
-            failure = RequestFailure(Cause.ERROR_STATUS, f"{status} from {self.nodes.get(node, 'another host')}")
+            message = f": {self.shown(error)}" if isinstance(error, CatchResponseError) else ""
+            host = self.nodes.get(node, "another host")
+            failure = RequestFailure(Cause.ERROR_STATUS, f"{status} from {host}{message}"[:LONGEST_TEXT])
         elif isinstance(cause, BaseException):
             failure = of_error(cause)
         else:

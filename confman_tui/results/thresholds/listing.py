@@ -14,6 +14,7 @@ _ABOUT = (
     "METRIC.AGGREGATION[WINDOW] OPERATOR NUMBER[UNIT] [abort]",
     "Examples: 'write.p(99)<50ms', 'read.rps>1000', 'failures.rate<1%', 'unavailable.max<5s', 'elections.count==0', "
     "'lost.count==0', 'write-10u: write.p(99)[10s]<80ms abort'",
+    "With -f, one request name is selected as in 'requests{name:login}.p(99)<50ms' or 'failures{name:login}.rate<1%'.",
     f"Operators: {' '.join(OPERATORS)}. Times take us, ms or s (a latency without a unit is in ms, as in k6); "
     "failure rates take % or a fraction below 1.",
     f"[10s] checks a sliding window of ten seconds, once per second (1 to {LONGEST_WINDOW_S}); checking starts with "

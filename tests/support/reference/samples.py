@@ -30,6 +30,7 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import announcement
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.generator_use import GAUGES, GeneratorUse, Used
+from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.comparison.document import comparisons_document
 from confman_tui.results.comparison.model import MetricComparison, RunComparison, Verdict
@@ -44,6 +45,7 @@ from confman_tui.results.offline.commands import run_check
 from confman_tui.results.store.listing import list_runs, shown_as_json
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.results.task_errors import locustfile_finding
 from confman_tui.results.verdict import in_order
 from confman_tui.session import events
 from confman_tui.session.target.connection import Connection
@@ -173,7 +175,7 @@ def _findings() -> Samples:
     found = run_checks(RunHistory(log_of(*announced, *watches, *leases, _operation(Kind.CAS, 1)), ended=9))
     assert len(found) == len(CHECKS), "a check has no operations in this history"
     others = (faults_finding([], ["skipped"], [], str), stall_finding(ClientStall(1.0, 1)), truncation(Status.WARNING))
-    for finding in (*found, *others):
+    for finding in (*found, *others, locustfile_finding(full(RunOutcome))):
         yield "finding", to_json(finding)
 
 
