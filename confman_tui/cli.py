@@ -14,6 +14,7 @@ from confman_tui.core.streams import check_can_show, open_missing_streams, try_p
 from confman_tui.settings import Resolved, Settings, check_keys, resolve, themes
 from confman_tui.settings.command_line import parse
 from confman_tui.settings.fault_means import FaultMeans
+from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.setting import (
     BENCH,
     CAPACITY,
@@ -23,6 +24,7 @@ from confman_tui.settings.setting import (
     DEMO,
     DRILL,
     EXPORT,
+    NEEDS_CLUSTER,
     REPLAY,
     REPORT,
     RUNS,
@@ -32,7 +34,8 @@ from confman_tui.settings.setting import (
     WATCHES,
     WORKER,
 )
-from confman_tui.systems import ETCD
+from confman_tui.systems import ETCD, SYSTEMS
+from confman_tui.systems.registry import reference
 
 if TYPE_CHECKING:
     from confman_tui.demo.etcd import EtcdCluster
@@ -108,6 +111,8 @@ def check_settings(resolved: Resolved) -> None:
 
         TlsOptions.of(settings).check()
     _check_thresholds(resolved)
+    if settings.system != AUTO and settings.command in NEEDS_CLUSTER:
+        SYSTEMS[reference(settings.system, dict(settings.system_options))]  # loads a plug-in
     if settings.faults is not None or (settings.command in (BENCH, DRILL) and FaultMeans.of(vars(settings)).commands):
         from confman_tui.session.running.fault_plan import check_faults
 

@@ -66,12 +66,21 @@ class OpenElection:
         if poll.node == self.old_leader and self.joined is None:
             if poll.kind is not PollKind.ANSWER:
                 self.left = self.left or (self.stepped_down and poll.kind is PollKind.REFUSED and self.ended is None)
-            elif poll.ready and (poll.term or 0) > (self.term_before or 0):
+            elif poll.ready and self._is_after_its_term(poll):
                 self.joined = poll.sent
             elif not poll.ready and poll.term == self.term_before:
                 self.stepped_down = True
-        if self.answers is None and self.term is not None and poll.answered >= self.term.at + GONE_S:
+        if self.answers is None and self.stood is not None and poll.answered >= self.stood.at + GONE_S:
             self.answers = log.kept()
+
+    def _is_after_its_term(self, poll: Poll) -> bool:
+        """Without terms: whether the old leader has stopped claiming to lead."""
+        return poll.role != "leader" if poll.term is None else poll.term > (self.term_before or 0)
+
+    @property
+    def stood(self) -> Step | None:
+        """The first sign of a successor: a higher term or, on a system without terms, its claim."""
+        return self.term or (self.claim if self.term_before is None else None)
 
     def removed(self, at: float) -> None:
         """Note that the old leader is no longer a member."""
@@ -159,7 +168,7 @@ class OpenElection:
 
     def _evidence(self, voters: Collection[str], log: AnswerLog, suspect: str) -> Evidence | None:
         answers = self.answers or log.kept()
-        if self.serving is None or self.term is None or not answers.polls:
+        if self.serving is None or self.stood is None or not answers.polls:
             return None
         polls = [poll for poll in answers.polls if poll.node in voters or poll.node == self.old_leader]
         return Evidence(
@@ -167,7 +176,7 @@ class OpenElection:
             len({*voters, self.old_leader}),
             self.leading_since,
             self.fell,
-            self.term.at,
+            self.stood.at,
             self.serving.at,
             self.joined,
             replace(answers, polls=polls),

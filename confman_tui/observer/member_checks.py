@@ -11,10 +11,12 @@ from typing import Final
 
 import httpx
 
+from confman_tui.clients.client import ConfmanClient
 from confman_tui.clients.light_transport import LightTransport
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
 from confman_tui.cluster.watch_mode import DEADLINE_S
 from confman_tui.core.clock import Clock
+from confman_tui.core.errors import ClusterError
 from confman_tui.systems.signs import Sign, Signs
 
 QUIET_S: Final = 5.0
@@ -43,7 +45,15 @@ class _Checks:
 class MemberChecker:
     """Starts a check when a poll finds it due, and attaches the result to the following polls."""
 
-    def __init__(self, signs: Signs, transport: LightTransport, clock: Clock, poll_timeout_s: float) -> None:
+    def __init__(
+        self,
+        signs: Signs,
+        transport: LightTransport,
+        clock: Clock,
+        poll_timeout_s: float,
+        client: ConfmanClient | None = None,
+    ) -> None:
+        self._client = client
         self._signs = signs
         self._transport = transport
         self._clock = clock
@@ -96,9 +106,12 @@ class MemberChecker:
         asked, began = sign.request, self._clock()
         self._checks[node].requests += 1
         request = httpx.Request(asked.method, node + asked.path, content=asked.body, headers=asked.headers)
-        with suppress(httpx.HTTPError):
+        with suppress(httpx.HTTPError, ClusterError):
             try:
                 async with asyncio.timeout(self._timeout_s):
+                    if sign.as_client and self._client is not None:
+                        answer = await self._client.invoke(node, asked)
+                        return sign.holds(answer.status, answer.body)
                     response = await self._transport.handle_async_request(request)
                     return sign.holds(response.status_code, await response.aread())
             except TimeoutError:

@@ -117,7 +117,9 @@ class Watch:
             self._machine.membership, self._client, self._on_members, self._clock, discover=options.discover
         )
         signs, transport = signs_of(system), transport_for(options.access.protocol, tls)
-        self._checker = MemberChecker(signs, transport, self._clock, self._pace.poll_timeout_s) if signs else None
+        self._checker = (
+            MemberChecker(signs, transport, self._clock, self._pace.poll_timeout_s, self._client) if signs else None
+        )
         others = self._machine.names.others
         self._client.know_others(others)
         self._registers = ReportedRegisters(options, self._worth_writing_to, self._outbox, self._clock, tls, others)

@@ -44,6 +44,8 @@ STOP_WITHIN_S = 3.5
 """How long to wait for requests in flight at a stop: slightly longer than their timeouts."""
 IN_FLIGHT_S = 0.7
 """The same when the program ends, because their outcome no longer matters."""
+CLEAN_KEY_BY_KEY_WITHIN_S = 86_400.0
+"""Deleting keys one by one takes as long as writing them did. It still ends if the cluster stalls."""
 CLEAN_WITHIN_S = 60.0
 """Default time limit of the cleaning at the end."""
 PROBE_ENDS_S = 0.7
@@ -430,6 +432,8 @@ class Session:
         if cluster.data_is_temporary:
             return  # it is removed with the demo cluster's folder
         self.phase(Phase.CLEANING, f"tier {dataset.tier.name}")
+        if cluster.client.key_by_key and within_s == CLEAN_WITHIN_S:
+            within_s = CLEAN_KEY_BY_KEY_WITHIN_S
         try:
             why = await self._patience.while_it_gets_on(dataset.clean(), within_s, asked=asked)
         except ClusterError as error:

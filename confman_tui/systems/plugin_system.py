@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import inspect
 import json
 import traceback
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from typing import Any, Final, NoReturn
 from urllib.parse import quote
 
@@ -28,6 +30,7 @@ from confman_tui.systems.interface import (
     line,
 )
 from confman_tui.systems.members import MAX_MEMBERS, Member, MemberList
+from confman_tui.systems.signs import Sign, Signs
 from confman_tui.systems.vitals import Vitals, unsigned
 
 _OUTCOMES: Final = {
@@ -43,6 +46,7 @@ _OUTCOMES: Final = {
 _JSON: Final = {"Content-Type": "application/json"}
 _NO_HEADERS: Final[dict[str, str]] = {}
 _SAMPLE_KEY: Final = "bench-probe", "key-none"
+_METRICS: Final = ("flushes", "appends", "applies", "heartbeats", "to_leader", "to_candidate", "to_follower", "pending")
 _MAX_STATUS_REQUESTS: Final = 5
 
 
@@ -79,6 +83,23 @@ def _result_of(steps: public.Steps[Any], body: bytes) -> Any:
     raise ValueError("the plug-in yields more than one request")
 
 
+def _check(plugin: public.Plugin) -> None:
+    """Find the mistakes that would otherwise show only under load."""
+    key = "/".join(_SAMPLE_KEY)
+    for method in ("status", "get", "keys", "members", "setup", "login"):
+        if plugin.supports(method) and not inspect.isgeneratorfunction(getattr(plugin, method)):
+            raise public.PluginError(f"{method} must get its response by `response = yield Request(...)`")
+    for method, request in {"put": plugin.put(key, "x"), "delete": plugin.delete(key)}.items():
+        if not isinstance(request, public.Request):
+            raise public.PluginError(f"{method}: expected a Request to be returned, got {type(request).__name__}")
+        request_of(request)
+    request_of(next(plugin.get(key)))
+    if unknown := plugin.metrics.keys() - _METRICS:
+        raise public.PluginError(f"metrics has {min(unknown)}; choose from {', '.join(_METRICS)}")
+    if plugin.supports("swap") and not plugin.supports("revision"):
+        raise public.PluginError("swap needs revision")
+
+
 class PluginSystem:
     """The key ``key`` of a namespace is the plug-in's ``namespace/key``."""
 
@@ -86,11 +107,11 @@ class PluginSystem:
     members_permission = "a token that may list the members"
 
     def __init__(self, name: str, plugin: public.Plugin) -> None:
-        """Raises whatever the plug-in raises when it builds its first requests."""
+        """Raises PluginError, or whatever the plug-in raises when it builds its first requests."""
         self.plugin = plugin
         credentials = "CONFMAN_BENCH_API_KEY" if not plugin.supports("login") else "--user and CONFMAN_BENCH_PASSWORD"
-        advice = f"check {credentials}, its permission for keys that begin with bench-"
-        advice += "".join(f", --system-option {key}" for key in list(plugin.options)[:1])
+        advice = f"check {credentials}, and the permissions for keys that begin with bench-"
+        advice += "".join(f", {key}={value}" for key, value in plugin.options.items())
         self.facts = Facts(
             name=name,
             title=line(plugin.name or type(plugin).__name__, 30),
@@ -108,15 +129,24 @@ class PluginSystem:
         )
         series = {key: (Series(one, ms=1000.0 if "_seconds" in one else 1.0),) for key, one in plugin.metrics.items()}
         self.metrics = Metrics(plugin.metrics_path, series)
+        _check(plugin)
         self.status_request = _StatusReader(self).status_request
-        self.writer(_SAMPLE_KEY[0], "")(_SAMPLE_KEY[1], b"")
-        self.read(*_SAMPLE_KEY)
-        self.delete(*_SAMPLE_KEY)
-        # `Swaps` and `ListsMembers` are recognized by their attributes.
+        # `OffersSigns`, `Swaps` and `ListsMembers` are recognized by their attributes.
+        if plugin.reads_need_leader:
+            self.signs = Signs(Sign(self.read(*_SAMPLE_KEY).request, self._read_served, as_client=True))
         if plugin.supports("swap"):
             self.swap = self._swap
         if plugin.supports("members"):
             self.members_request = request_of(next(plugin.members()))
+
+    def _read_served(self, code: int, body: bytes) -> bool | None:
+        """A refusal shows nothing: the node may have decided on it alone."""
+        meaning = self.outcome(code, body).meaning
+        if meaning is Meaning.DONE:
+            with suppress(ValueError):
+                self.read(*_SAMPLE_KEY).value(body)
+                return True
+        return {Meaning.MISSING: True, Meaning.NOT_REPLICATED: False}.get(meaning)
 
     def status_reader(self) -> _StatusReader:
         return _StatusReader(self)

@@ -15,7 +15,7 @@ from typing import Any, Final, cast
 from urllib.parse import parse_qsl, quote, unquote, urlencode
 
 from confman_tui.core.errors import UsageError
-from confman_tui.plugin import Plugin
+from confman_tui.plugin import Plugin, PluginError
 from confman_tui.systems.interface import System
 from confman_tui.systems.plugin_system import PluginSystem, failure_text
 
@@ -26,7 +26,7 @@ def installed() -> dict[str, Any]:
     """Return the entry points by name, without loading them."""
     from importlib.metadata import entry_points  # slow to import
 
-    return {point.name.lower(): point for point in entry_points(group=GROUP)}
+    return {point.name.lower().replace("_", "-"): point for point in entry_points(group=GROUP)}
 
 
 def reference(source: str, options: Mapping[str, str]) -> str:
@@ -113,10 +113,7 @@ def _only_system(found: Any) -> Any:
         candidates = [one for one in classes if not any(one in other.__bases__ for other in classes)]
     systems = [one for one in candidates if hasattr(one, "status_reader") or Plugin in getattr(one, "__mro__", ())]
     if len(systems) != 1:
-        raise TypeError(f"expected one subclass of confman_tui.plugin.Plugin, found {len(systems)}")
+        raise PluginError(f"expected one subclass of confman_tui.plugin.Plugin, found {len(systems)}")
     if inspect.isabstract(systems[0]):
-        raise TypeError(f"{systems[0].__name__} lacks {', '.join(sorted(systems[0].__abstractmethods__))}")
-    for method in ("status", "get") if hasattr(systems[0], "supports") else ():
-        if not inspect.isgeneratorfunction(getattr(systems[0], method)):
-            raise TypeError(f"{method} must get its response by `response = yield Request(...)`")
+        raise PluginError(f"{systems[0].__name__} lacks {', '.join(sorted(systems[0].__abstractmethods__))}")
     return systems[0]

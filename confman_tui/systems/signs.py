@@ -11,11 +11,13 @@ from confman_tui.systems.members import MemberList
 
 
 class Sign(NamedTuple):
-    """A request that is sent without credentials, and what its response shows."""
+    """A request, and what its response shows."""
 
     request: Request
     holds: Callable[[int, bytes], bool | None]
     """Takes the HTTP status and the body, and never raises. None: the response shows neither."""
+    as_client: bool = False
+    """Whether it is sent with credentials and follows a redirect."""
 
 
 class DataHash(NamedTuple):

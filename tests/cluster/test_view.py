@@ -473,3 +473,22 @@ def test_a_new_leader_that_is_named_before_its_term_is_no_split_brain(etcd):
 def test_two_nodes_that_keep_claiming_one_term_are_reported(etcd):
     polls = [by_id(node, 11.0 + tenth / 10, B if node == B else A, 3) for tenth in range(7) for node in NODES]
     assert kinds(feed(etcd, *polls)) == [FactKind.SPLIT_CLAIM]
+
+
+def test_without_terms_the_leader_is_the_one_that_the_others_name():
+    machine = ViewMachine(NODES)
+    feed(machine, *round_of(1, A, None), *round_of(2, A, None))
+    assert (machine.view(2).leader, machine.view(2).term) == (A, None)
+    facts = feed(machine, failure(A, 3, PollKind.TIMEOUT), *round_of(4, B, None)[1:], *round_of(5, B, None)[1:])
+    facts += feed(machine, answer(A, 6, "leader", A, None))  # resumed, and not yet aware of its successor
+    assert (machine.view(6).leader, states(machine)[0]) == (B, NodeState.STALE_LEADER)
+    assert [fact.node for fact in facts if fact.kind is FactKind.LEADER_SERVING] == [B]
+    assert FactKind.SPLIT_CLAIM not in kinds(facts)
+    assert {fact.term for fact in facts} == {None}
+
+
+def test_without_terms_a_cluster_is_followed_after_all_its_nodes_were_down():
+    machine = ViewMachine(NODES)
+    feed(machine, *round_of(1, A, None), *(failure(node, 2, PollKind.REFUSED) for node in NODES))
+    feed(machine, *round_of(3, C, None), *round_of(4, C, None))
+    assert states(machine) == [NodeState.FOLLOWER, NodeState.FOLLOWER, NodeState.LEADER]

@@ -86,6 +86,7 @@ _TEXTS = {
     "insecure": "true",
     "tls-server-name": "node.test",
     "max-connections": "500",
+    "system-option": "mount=kv",
     "max-rate": "900",
     "discover": "true",
     "routing": "pinned",

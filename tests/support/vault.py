@@ -115,7 +115,7 @@ class VaultCluster:
 
         wait_for(all_vote, "three voters")
 
-    def keys(self) -> list[str]:
+    def secrets(self) -> list[str]:
         """The secrets and folders at the top of both mounts."""
         listings = (self.call(self.leader(), "LIST", path) for path in ("secret/metadata/", "old/"))
         return [key for listing in listings for key in listing["data"]["keys"]]

@@ -62,6 +62,9 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         verification = replace(verification, note="; ".join(filter(None, (verification.note, note))))
     if run.plan.workload.locustfile and verification.checked:
         verification = replace(verification, note="; ".join(filter(None, (verification.note, UNVERIFIED))))
+    if verification.checked and cluster.system.facts.is_plugin:
+        note = "followers may have served the leader's copy"
+        verification = replace(verification, note="; ".join(filter(None, (verification.note, note))))
     if verification.asked and session.late is not None:
         await session.late.keep(run, log, phantoms)
     run.findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))

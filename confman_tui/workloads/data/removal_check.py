@@ -32,7 +32,8 @@ async def _is_gone(
 ) -> bool | None:
     """Give a follower a moment to apply the deletion; None if its data can't be read."""
     gone = None
-    if node is not None and node in view.answering:
+    has_own_copy = node == view.leader or not client.system.facts.is_plugin  # its followers may ask the leader
+    if node is not None and node in view.answering and has_own_copy:
         with suppress(ClusterError, TimeoutError):
             async with asyncio.timeout(CHECK_WITHIN_S):
                 while not (gone := not await _holds_any(client, node, namespaces)):  # noqa: ASYNC110 (it polls a server)

@@ -1,0 +1,89 @@
+"""Three real Vault servers, used with a token that may touch only ``bench-`` paths."""
+
+import json
+
+import pytest
+
+from tests.support.program import SUITE, run
+from tests.support.vault import vault_cluster
+
+pytestmark = pytest.mark.vault
+
+
+@pytest.fixture(scope="module")
+def servers():
+    with vault_cluster() as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def vault(servers):
+    servers.wait_ready()
+    yield servers
+    assert servers.secrets() == ["mine", "mine"]
+
+
+def program(vault, folder, arguments):
+    return run([*arguments.split(), *vault.flags], folder, timeout_s=240, CONFMAN_BENCH_API_KEY=vault.token)
+
+
+def document(vault, folder, arguments):
+    done = program(vault, folder, f"{arguments} --json")
+    assert done.returncode == 0, done.stdout + done.stderr
+    return json.loads(done.stdout)
+
+
+def test_status_detects_vault_and_finds_it_healthy(vault, tmp_path):
+    status = document(vault, tmp_path, "status")
+    assert (status["health"], status["cluster"]["leader"]) == ("healthy", vault.leader().url)
+    assert status["cluster"]["system"].startswith("Vault ")
+
+
+@pytest.mark.parametrize("options", ["", "--system vault --system-option mount=old"], ids=["v2", "v1"])
+def test_the_default_scenarios_fail_nothing_and_lose_nothing(vault, tmp_path, options):
+    rows = document(vault, tmp_path, f"--headless --duration 1s {options}")["scenarios"]
+    assert {row["name"]: row["failures"] for row in rows} == dict.fromkeys(SUITE, 0)
+    for row in rows:
+        assert row["requests"] > 0
+        if not row["name"].startswith("read"):
+            assert row["verification"]["checked"] >= row["writes_ok"] > 0
+            assert row["verification"]["lost"] == 0
+
+
+def test_compare_and_swap_needs_version_2(vault, tmp_path):
+    (row,) = document(vault, tmp_path, "--headless --scenario cas-10u --duration 1s")["scenarios"]
+    (counters,) = (check for check in row["checks"] if check["check"] == "counters")
+    assert (row["failures"], counters["status"]) == (0, "passed")
+    assert program(vault, tmp_path, "--headless --scenario cas-10u --system-option mount=old").returncode == 2
+
+
+def test_clean_removes_what_a_run_left(vault, tmp_path):
+    document(vault, tmp_path, "--headless --scenario read-1u --duration 1s --no-cleanup")
+    assert "bench-small-000/" in vault.secrets()
+    assert program(vault, tmp_path, "clean --yes").returncode == 0
+
+
+def test_another_engine_is_refused(vault, tmp_path):
+    done = program(vault, tmp_path, "--headless --system-option mount=cubbyhole")
+    assert done.returncode == 2
+    assert "cubbyhole is no KV secrets engine" in done.stderr
+
+
+def test_a_pause_drill_sees_the_election_without_a_term(vault, tmp_path):
+    before = vault.leader().url
+    drill = document(vault, tmp_path, "drill --fault pause --rounds 1 --allow-faults --yes")["drill"]
+    (round_,) = drill["rounds"]
+    assert round_["new_leader"] == vault.leader().url != before
+    assert round_["term_after"] is None
+    assert round_["without_writes_s"] > 1
+
+
+def test_a_sealed_server_is_not_ready_for_that_reason(vault, tmp_path):
+    sealed = vault.seal_leader()
+    try:
+        text = program(vault, tmp_path, "status").stdout
+    finally:
+        vault.unseal(sealed)
+    assert text.startswith("degraded")
+    assert "not ready" in next(row for row in text.splitlines() if f" {sealed.url.removeprefix('http://')} " in row)
+    assert "sealed" in text
