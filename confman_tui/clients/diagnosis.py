@@ -91,6 +91,14 @@ async def etcd_leadership(node: str, tls: ssl.SSLContext) -> str:
     return ""
 
 
+async def consul_lacks_leader(node: str, tls: ssl.SSLContext) -> bool:
+    """Whether a Consul agent says that it knows no leader, for which it needs no token."""
+    with contextlib.suppress(OSError):
+        context = tls if node.startswith("https:") else None
+        return (await _send(node, context, Request("GET", "/v1/status/leader"))).body.strip() == b'""'
+    return False
+
+
 def _of_port(node: str) -> Diagnosis | None:
     if (purpose := _CONSUL_PORTS.get(port_of(node))) is None:
         return None

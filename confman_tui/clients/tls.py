@@ -203,6 +203,8 @@ def tls_failure(error: ssl.SSLError) -> str:
     """Why TLS with a node failed, in words that can follow the node's name."""
     if not isinstance(error, ssl.SSLCertVerificationError):
         reason = (error.reason or "").replace("_", " ").lower()
+        if "certificate expired" in reason:
+            return "it refuses the client certificate, which has expired (--cert FILE --key FILE)"
         if wants_certificate(error):
             return "it requires a client certificate from a CA that it trusts (--cert FILE --key FILE)"
         return f"failed the TLS handshake ({reason})" if reason not in _NOT_TLS else "does not speak TLS"

@@ -37,3 +37,14 @@ class Swaps(Protocol):
 
     def versioned(self, body: bytes) -> Versioned:
         """Parse the 200 of a `System.read`. Raises one of `MALFORMED`."""
+
+
+FUTURE_REVISION = 10**15
+
+
+@runtime_checkable
+class LimitsValues(Protocol):
+    """A system whose `Facts.largest_value` is only the default of a server setting."""
+
+    def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
+        """A put or compare-and-swap of this value that has no effect, because it expects `FUTURE_REVISION`."""

@@ -17,7 +17,7 @@ from urllib.parse import quote
 
 from confman_tui.systems import consul_health
 from confman_tui.systems.base64_value import EncodedValue, text_of
-from confman_tui.systems.cas import Swap, Versioned
+from confman_tui.systems.cas import FUTURE_REVISION, Swap, Versioned
 from confman_tui.systems.interface import (
     UNKNOWN_CLIENT,
     Account,
@@ -116,6 +116,11 @@ class Consul:
             Meaning.FORBIDDEN: "it needs a token that may read and write keys that begin with bench- (key_prefix), and "
             "agent:read; --api-key or CONFMAN_BENCH_API_KEY",
         },
+        advice_by_reason=dict.fromkeys(
+            ("too large", "byte limit"),
+            "use smaller values, or raise limits.kv_max_value_size (for transactions, which carry values as base64, "
+            "also txn_max_req_len)",
+        ),
         limits=consul_health.LIMITS,
     )
     status_request = Request("GET", "/v1/agent/self")
@@ -265,6 +270,12 @@ class Consul:
             "Value": b64encode(value.encode()).decode(),
         }
         return Request("PUT", "/v1/txn", json.dumps([{"KV": swap}]).encode())
+
+    def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
+        """See `LimitsValues`. The limit of a transaction applies to its body, in which the value is base64."""
+        if cas:
+            return self.swap(namespace, key, FUTURE_REVISION, value)
+        return Request("PUT", f"{_path(f'{namespace}/{key}')}?cas={FUTURE_REVISION}", value.encode())
 
     def swap_result(self, body: bytes) -> Swap:
         """See `Swaps`. A conflict is a 409, but so is a missing permission."""

@@ -15,7 +15,7 @@ from typing import Any, Final, Generic, TypeVar
 
 from confman_tui.systems import etcd_health
 from confman_tui.systems.base64_value import EncodedValue, text_of
-from confman_tui.systems.cas import Swap, Versioned
+from confman_tui.systems.cas import FUTURE_REVISION, Swap, Versioned
 from confman_tui.systems.interface import (
     GRPC,
     HTTP,
@@ -55,6 +55,7 @@ _PAGE: Final = 500
 _KEYS_PAGE: Final = 10_000
 """The same without values. A node walks the whole range for each page, so pages must be few."""
 _STATUS_DENIED: Final = "permission denied; it needs a --user, and in some etcd versions one with the root role"
+_SIZE_ADVICE: Final = "use smaller values, or raise etcd's --max-request-bytes"
 _HEADER: Final = b'{"header":{'
 _NULL: Final = "AA=="
 """The byte 0: the first key of all, and as the end of a range the end of all."""
@@ -76,6 +77,7 @@ _OF_MESSAGE: Final = (
     ("invalid auth token", Meaning.LOGIN, True),
     ("user name is empty", Meaning.LOGIN, True),
     ("revision of auth store is old", Meaning.LOGIN, True),
+    ("revision in header is old", Meaning.LOGIN, True),
     ("authentication failed", Meaning.LOGIN, True),
     ("permission denied", Meaning.FORBIDDEN, True),
     ("CommonName of client", Meaning.FORBIDDEN, True),
@@ -114,6 +116,9 @@ class Etcd:
         },
         advice_by_reason={
             "user name is empty": "it needs a login: --user NAME and CONFMAN_BENCH_PASSWORD",
+            "too large": _SIZE_ADVICE,
+            "larger than max": _SIZE_ADVICE,
+            "too many operations": "raise etcd's --max-txn-ops",
             "authentication failed": "check --user and CONFMAN_BENCH_PASSWORD",
             "CommonName": "with users, the JSON gateway refuses a client certificate that has a common name (CN): use "
             "--protocol grpc, or a certificate without one",
@@ -255,6 +260,10 @@ class Etcd:
             "failure": [{"request_range": name}],
         }
         return _request("/v3/kv/txn", transaction)
+
+    def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
+        """See `LimitsValues`. The limit is the same for all requests."""
+        return self.swap(namespace, key, FUTURE_REVISION, value)
 
     def swap_result(self, body: bytes) -> Swap:
         """See `Swaps`."""
@@ -451,7 +460,9 @@ def _parsed(body: bytes | None) -> dict[str, Any]:
 
 
 def _message(answer: dict[str, Any]) -> str:
-    """The message of an error. Version 3.4 calls it ``error``, too."""
+    """The message of an error. Version 3.4 calls it ``error``, too; a streaming call nests it there."""
+    if isinstance(answer.get("error"), dict):
+        answer = answer["error"]
     return line(answer.get("message") or answer.get("error"), 100).removeprefix("etcdserver: ")
 
 

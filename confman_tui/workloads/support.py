@@ -7,6 +7,7 @@ from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.values import size_words
 from confman_tui.settings.workload import MAX_LISTED_VALUE, MAX_SEEDED_BYTES, MIN_UNIQUE_VALUE, OperationKind, Workload
 from confman_tui.systems import supports
+from confman_tui.systems.cas import LimitsValues
 from confman_tui.systems.interface import System
 
 
@@ -26,7 +27,7 @@ def check_workload(
 
 def _value_problem(workload: Workload, system: System, payload_bytes: int, payload_kind: PayloadKind) -> str:
     sizes, facts = workload.sizes(payload_bytes), system.facts
-    if workload.value_sizes and max(sizes) > facts.largest_value:
+    if workload.value_sizes and max(sizes) > facts.largest_value and not isinstance(system, LimitsValues):
         return (
             f"value_size {size_words(max(sizes))} is too large; {facts.title} takes {size_words(facts.largest_value)}"
         )

@@ -5,7 +5,7 @@ import pytest
 from confman_tui.clients.answers import Answer, error_of
 from confman_tui.clients.api import RETRYABLE
 from confman_tui.systems import ETCD, SYSTEMS
-from confman_tui.systems.interface import StatusError
+from confman_tui.systems.interface import Meaning, StatusError
 
 CONSUL = SYSTEMS["consul"]
 
@@ -37,3 +37,15 @@ def test_a_status_for_root_only_is_not_a_wrong_password():
     with pytest.raises(StatusError, match=r"permission denied.*root role") as caught:
         ETCD.status(403, b'{"code":7,"message":"etcdserver: permission denied"}')
     assert "password" not in str(caught.value).lower()
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        b'{"error":"auth: revision in header is old","message":"auth: revision in header is old","code":2}',
+        b'{"error":{"code":16,"message":"etcdserver: invalid auth token"}}\n',
+        b'{"error":{"grpc_code":16,"http_code":401,"message":"etcdserver: invalid auth token"}}\n',
+    ],
+)
+def test_an_outdated_token_of_etcd_asks_for_a_login(body):
+    assert ETCD.outcome(500, body)[:2] == (Meaning.LOGIN, True)

@@ -21,7 +21,9 @@ from confman_tui.session.session import Session
 from confman_tui.settings.fault_kinds import AWAY, LINKS, FaultKind
 from confman_tui.settings.fault_schedule import MAJORITY, FaultStep, Schedule
 from confman_tui.settings.scenarios import DRILL_NAME
+from confman_tui.settings.workload import OperationKind
 from confman_tui.workloads.data.space import stored_bytes
+from confman_tui.workloads.data.value_limit import check_value_size
 from confman_tui.workloads.streams.calls import stream_connections
 from confman_tui.workloads.support import check_workload
 
@@ -63,7 +65,11 @@ async def preflight(
     if any(schedules) and cluster.incidents.injector.means.elsewhere and not settings.yes:
         raise _unconfirmed(session, schedules)
     if not settings.read_only:
-        await _check_quota(session, [plan for plan in plans if not plan.workload.read_only])
+        writing = [plan for plan in plans if not plan.workload.read_only]
+        await _check_quota(session, writing)
+        sizes = {(max(one.workload.sizes(one.payload_bytes)), OperationKind.CAS in one.workload.mix) for one in plans}
+        for size, cas in sorted(sizes):
+            await check_value_size(cluster.client, cluster.monitor.view.write_endpoint, size, cas=cas)
     for warning in filter(None, warnings):
         session.notice(warning, Level.WARNING)
 

@@ -9,13 +9,13 @@ from contextlib import contextmanager
 
 from confman_tui.clients.answers import error_of
 from confman_tui.clients.client import ConfmanClient
-from confman_tui.clients.diagnosis import Diagnosis, diagnose, etcd_leadership
+from confman_tui.clients.diagnosis import Diagnosis, consul_lacks_leader, diagnose, etcd_leadership
 from confman_tui.clients.tls import TlsOptions, context_for
 from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings import Settings
 from confman_tui.settings.client_variables import variables_set
-from confman_tui.systems import ETCD
+from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
 
 LOGIN_WITHIN_S = 2.0
@@ -61,7 +61,7 @@ async def check_access(settings: Settings, client: ConfmanClient, view: ClusterV
             answer = await client.invoke(node, client.system.status_request)
     except (ClusterError, TimeoutError):
         return
-    if answer.outcome.meaning not in UNKNOWN_CLIENT:
+    if answer.outcome.meaning not in UNKNOWN_CLIENT or await _cannot_check_tokens(settings, client.system, node):
         return
     try:
         client.system.status(answer.status, answer.body)
@@ -81,7 +81,14 @@ async def why_no_leader(settings: Settings, system: System, view: ClusterView) -
     return f"; {found[0].text}" if found else ""
 
 
+async def _cannot_check_tokens(settings: Settings, system: System, node: str) -> bool:
+    """Without a leader, Consul responds to a valid token as it does to a wrong one."""
+    return system is SYSTEMS["consul"] and await consul_lacks_leader(node, context_for([node], TlsOptions.of(settings)))
+
+
 async def _leadership(settings: Settings, system: System, node: str) -> str:
+    if await _cannot_check_tokens(settings, system, node):
+        return f"; {node} has no leader, and without one Consul refuses valid tokens too"
     if system is not ETCD or settings.no_metrics:
         return ""
     words = await etcd_leadership(node, context_for([node], TlsOptions.of(settings)))

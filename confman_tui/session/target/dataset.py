@@ -40,6 +40,7 @@ from confman_tui.workloads.data.lease import STOPPED_WITHIN_S, Lease
 from confman_tui.workloads.data.removal import Survey
 from confman_tui.workloads.data.removal_check import removal_text
 from confman_tui.workloads.data.space import Space
+from confman_tui.workloads.data.value_limit import check_value_size
 from confman_tui.workloads.keyspace import KeySpace
 from confman_tui.workloads.probe import key_prefix
 
@@ -246,6 +247,7 @@ class Dataset:
         """Write the tier's keys, with values of the configured or another size, and the registry file. After a stop, it
         counts as unseeded. Raises UsageError if they would not fit."""
         (await self.space()).check("seeding", self.tier.keys, payload_bytes or self.usual_bytes)
+        await check_value_size(self._client, self._leader(), payload_bytes or self.usual_bytes)
         self.dirty = True
         self._seeded_keys = ()
         self.seeded_bytes = payload_bytes or self.usual_bytes

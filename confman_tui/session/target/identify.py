@@ -23,6 +23,7 @@ from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.values.numbers import size_words
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, ETCD, SYSTEMS
+from confman_tui.systems.cas import LimitsValues
 from confman_tui.systems.interface import GRPC, HTTP, Access, Account, System
 from confman_tui.systems.members import ListsMembers
 from confman_tui.systems.registry import reference
@@ -160,7 +161,8 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
         alone = "have no consistency option; leave it out"
         raise UsageError(f"--consistency: {facts.title}'s nodes {offered if facts.consistencies else alone}")
     largest = max((settings.payload_bytes, *settings.payload_steps))
-    if largest > facts.largest_value and not (facts.compresses and (demo or settings.payload_kind == "json")):
+    may_fit = isinstance(system, LimitsValues) or (facts.compresses and (demo or settings.payload_kind == "json"))
+    if largest > facts.largest_value and not may_fit:
         raise UsageError(
             f"--payload: {size_words(largest)} is too large; {facts.title} takes {size_words(facts.largest_value)}"
         )
@@ -172,4 +174,18 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
         assumed=found is None and known in (None, ETCD) and not demo,
         offers_grpc=system is ETCD and settings.protocol != HTTP and GRPC not in served.lacking,
     )
-    return await _with_members(cluster, settings)
+    listed = await _with_members(cluster, settings)
+    discovered = tuple(node for node in listed.nodes if node not in nodes)
+    if system is not ETCD or not discovered:
+        return listed
+    # With --listen-client-http-urls, the advertised ports serve only one protocol, and the given ones maybe the other.
+    lacking = (await etcd_protocols(discovered, make_context(TlsOptions.of(settings)))).lacking
+    protocol = listed.access.protocol
+    if protocol not in lacking:
+        return replace(listed, offers_grpc=listed.offers_grpc and GRPC not in lacking)
+    if settings.protocol == protocol:
+        raise ClusterError(f"--discover: {lacking[protocol]} does not serve {protocol}: leave --protocol out")
+    other = HTTP if protocol == GRPC else GRPC
+    nodes = discovered if other in served.lacking else nodes
+    access = replace(cluster.access, protocol=other)
+    return await _with_members(replace(cluster, nodes=nodes, access=access, offers_grpc=other == GRPC), settings)

@@ -54,6 +54,7 @@ class Space:
     @classmethod
     def of(cls, nodes: Sequence[Vitals]) -> Space:
         """The room on the fullest of these nodes."""
+        nodes = [node for node in nodes if (node.quota_bytes or 0) >= 0]  # a negative quota is none
         told = min(filter(None, (node.quota_bytes for node in nodes)), default=None)
         spaces = []
         for node in nodes:

@@ -1,0 +1,28 @@
+"""Lets the server decide whether a value is too large, where its operator can change the limit."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.settings.tiers import PROBE_NAMESPACE
+from confman_tui.settings.values import size_words
+from confman_tui.systems.cas import LimitsValues
+from confman_tui.systems.interface import Meaning
+
+_ALWAYS_FITS = 2048
+_KEY = "size-trial".ljust(40, "-")
+"""No shorter than the keys of a run."""
+
+
+async def check_value_size(client: ConfmanClient, node: str | None, size: int, *, cas: bool = False) -> None:
+    """Raise UsageError if the node rejects values of this size, in a put or a compare-and-swap. No key is written."""
+    system = client.system
+    if node is None or size <= _ALWAYS_FITS or not isinstance(system, LimitsValues):
+        return
+    with suppress(ClusterError):  # the run will show any other failure
+        outcome = (await client.invoke(node, system.size_trial(PROBE_NAMESPACE, _KEY, "x" * size, cas=cas))).outcome
+        if outcome.meaning is Meaning.REJECTED:
+            what = f"a {'compare-and-swap' if cas else 'value'} of {size_words(size)}"
+            raise UsageError(f"{what} is too large for {node}: {system.facts.explain(outcome) or outcome.text}")
