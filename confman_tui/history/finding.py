@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Literal
 
@@ -81,6 +81,12 @@ class Finding:
     def __post_init__(self) -> None:
         implied = {Status.FAILED: EXIT_LOST, Status.INCONCLUSIVE: EXIT_UNJUDGED}
         object.__setattr__(self, "exit_code", self.exit_code or implied.get(self.status, EXIT_OK))
+
+    def timed_from(self, origin: float) -> Finding:
+        """Return the finding with its evidence's axis starting at ``origin``, unless it has an origin or no bars."""
+        if self.evidence.origin is not None or not self.evidence.bars:
+            return self
+        return replace(self, evidence=replace(self.evidence, origin=origin))
 
     @property
     def reason(self) -> ExitReason | None:

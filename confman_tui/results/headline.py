@@ -32,6 +32,11 @@ TONES: dict[State, Tone] = {
 }
 _TOPIC_OF_CHECK = {DOWNTIME: Topic.DOWNTIME, COUNTERS: Topic.LOST_WRITES}
 _PROMISED = {True: " (although the system promises it)", False: " (the system does not promise it)", None: ""}
+_COUNTS_OF_CHECK = {
+    COUNTERS: {"swapped": "swaps", "conflicts": "conflicts"},
+    "watches": {"events": "watch events"},
+    "leases": {"renewals": "lease renewals"},
+}
 _BY = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
 
 
@@ -77,6 +82,7 @@ def headline_metrics(ended: ScenarioResult | DrillEnded | Series) -> Iterator[He
             yield HeadlineMetric(Topic.THROUGHPUT, f"{rate(typical(ended, 'rps') or ended.outcome.rps)} req/s")
             if (p99 := typical(ended, "p99_us")) is not None:
                 yield HeadlineMetric(Topic.P99, f"p99 {milliseconds(p99)} ms")
+            yield from _own_operations(ended)
             if len(ended.repeats) > 1:
                 yield HeadlineMetric(Topic.OTHER, f"medians of {len(ended.repeats)} runs")
             if failures := sum(run.failures for run in runs_of(ended)):
@@ -96,6 +102,15 @@ def headline_metrics(ended: ScenarioResult | DrillEnded | Series) -> Iterator[He
             if ended.capacity is None:
                 yield from _totals([result for point in ended.points for result in point.results])
     yield from _violations(verdict_of(ended), ended)
+
+
+def _own_operations(result: ScenarioResult) -> Iterator[HeadlineMetric]:
+    """Yield the counts of swaps, watch events and lease renewals, which the request rate does not show."""
+    for finding in result.findings:
+        counts = [(finding.metrics.get(name), words) for name, words in _COUNTS_OF_CHECK.get(finding.check, {}).items()]
+        if said := [f"{count:,} {words}" for count, words in counts if isinstance(count, int)]:
+            scope = " in one run" * (len(result.repeats) > 1)
+            yield HeadlineMetric(Topic.THROUGHPUT, ", ".join(said) + scope, said[0])
 
 
 def _failures(failures: int, requests: int, scope: str = "") -> HeadlineMetric:

@@ -16,7 +16,7 @@ from confman_tui.tui.colours import Look
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean, fit, wrap
 
-STEPS = tuple((word, glyph, field) for (field, _, word), glyph in zip(election_words.STEPS, "░▒▓█▃", strict=True))
+STEPS = tuple((word, glyph, field) for (field, word), glyph in zip(election_words.STEPS, "░▒▓█▃", strict=True))
 """Each step's word, what fills the bar up to it, and its field of `Election`."""
 MOST_BAR = 72
 """Greatest length of a bar: a longer one would not show more."""

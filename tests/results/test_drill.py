@@ -106,13 +106,13 @@ def test_an_unjudged_round_never_counts():
 
 def test_the_drills_table():
     assert drill_table(_drill()).splitlines()[:9] == [
-        "round   fault  node            detected  elected  agreed  write ok  90 %  downtime  stall  term",
-        "1       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60  2.50      1.62      -   6→7",
-        "2       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60     -      2.62      -   6→7",
-        "3 ?     kill   127.0.0.1:6100         -        -       -         -     -         -      -     -",
-        "min                                0.12     1.43    1.50      1.60  2.50      1.62      -",
-        "median                             0.12     1.43    1.50      1.60  2.50      2.12      -",
-        "max                                0.12     1.43    1.50      1.60  2.50      2.62      -",
+        "round   fault  node            detected  elected  agreed  write ok  90 % rate  downtime  stall  term",
+        "1       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60       2.50      1.62      -   6→7",
+        "2       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60          -      2.62      -   6→7",
+        "3 ?     kill   127.0.0.1:6100         -        -       -         -          -         -      -     -",
+        "min                                0.12     1.43    1.50      1.60       2.50      1.62      -",
+        "median                             0.12     1.43    1.50      1.60       2.50      2.12      -",
+        "max                                0.12     1.43    1.50      1.60       2.50      2.62      -",
         "round 2: 127.0.0.1:6100 did not come back: not ready for 30 s",
         "round 3 inconclusive: too few writes to measure",
     ]

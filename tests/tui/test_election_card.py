@@ -43,8 +43,7 @@ def test_the_bar_is_to_scale_and_each_step_has_its_seconds():
     assert sum(runs.values()) == 48
     words = "  ".join(line.plain for line in election_card.step_words(election, 200, LOOK))
     assert (
-        words == "░ leader lost 0.10 s  ▒ leader claim 1.30 s  ▓ elected 1.50 s  "
-        "█ first write 1.62 s  ▃ 90 % of req/s 2.40 s"
+        words == "░ leader lost 0.10 s  ▒ leader named 1.30 s  ▓ elected 1.50 s  █ write ok 1.62 s  ▃ 90 % rate 2.40 s"
     )
     assert election_card.bar(election, 48, LOOK, whole_s=4.8).cell_length == 24, "to the scale of others"
 
@@ -65,7 +64,7 @@ def test_an_election_in_progress_grows_and_names_its_next_step():
     lines = election_card.card(so_far, NAMES, 60, LOOK, now=so_far.origin + 1.0)
     assert lines[0].plain == "kill :6100 → electing · for 1.00 s"
     assert lines[1].plain.strip() == "░" * 6 + "▒" * 52
-    assert lines[2].plain.strip() == "░ leader lost 0.10 s  ▒ leader claim …"
+    assert lines[2].plain.strip() == "░ leader lost 0.10 s  ▒ leader named …"
 
 
 def test_an_election_without_an_injected_fault_shows_its_cause():
@@ -143,7 +142,7 @@ def test_an_election_has_one_card_from_its_first_step_to_its_recovery():
     apply(state, ElectionMeasured(done), T + 53)
     cards = [line for line in state.log.newest_first(None) if line.election]
     assert [card.election for card in cards] == state.elections == [done]
-    assert "90 % of req/s 2.40 s" in cards[0].text
+    assert "90 % rate 2.40 s" in cards[0].text
 
 
 @pytest.mark.heavy
@@ -155,14 +154,14 @@ async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwar
         board.clock.now = T + 51.3
         await board.emit(ElectionAdvanced(lost))
         assert "◔ kill :6100 → electing" in board.text()
-        assert "▒ leader claim …" in board.text()
+        assert "▒ leader named …" in board.text()
         await board.play(story for story in screen_story.election_run(T) if story[0] > T + 50.9)
         await board.drawn()
         text = board.text()
         assert "electing" not in text
         assert "◔ kill :6100 → :6200, term 7" in text
         assert "▓ elected 1.50 s" in text
-        assert "▃ 90 % of req/s 2.40 s" in text
+        assert "▃ 90 % rate 2.40 s" in text
         assert "all agree" not in text
 
 
@@ -174,7 +173,7 @@ async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path):
         lines = [line for line in board.lines() if "▒▒▒" in line]
         assert len(lines) == 3
         assert all("2.40 s" in line for line in lines)
-        assert any("░ leader lost" in line and "▃ 90 % of req/s" in line for line in board.lines())
+        assert any("░ leader lost" in line and "▃ 90 % rate" in line for line in board.lines())
 
 
 @pytest.mark.heavy
@@ -185,7 +184,7 @@ async def test_a_large_screen_has_the_last_elections_and_a_histogram(tmp_path):
         await board.drawn()
         text = board.text()
         assert "last elections" in text
-        assert any("kill :6100 → :6200, term 7" in line and "first write 1.62 s" in line for line in board.lines())
+        assert any("kill :6100 → :6200, term 7" in line and "write ok 1.62 s" in line for line in board.lines())
         assert "█ last 15 s" in text
         assert "p99.9" in text
         assert "requests" in text

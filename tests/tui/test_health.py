@@ -3,7 +3,9 @@
 import pytest
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
+from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.results.tables.health_tables import seen_findings_table
 from confman_tui.session.events import Event, FactObserved
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems.etcd_health import LIMITS
@@ -74,10 +76,12 @@ def test_a_watch_fits_every_screen():
 def test_a_slow_disk_is_not_called_cleared_when_its_member_goes_down(members, cleared):
     events: list[Event] = []
     monitor, state = HealthMonitor(LIMITS, events.append), initial([])
+    record = HealthRecord()
     for at, fsync_ms, view in ((100.0, 40.0, "Lff"), (101.0, 2.0 if cleared else 40.0, members)):
         monitor.tracker.take_scrape(NodeScrape(URLS[2], at, health=HealthMetrics(fsync_ms, 50, fsync_ms, 2**31)))
-        monitor.refresh(view_of(view, at))
+        record.take(monitor.refresh(view_of(view, at)))
         apply(state, events[-1], at)
+    assert seen_findings_table(record).rows[0][3] == ("cleared" if cleared else "not seen to clear")
     assert "WAL fsync p99 is 40.0 ms" in state.log.lines[0].text
     assert any(line.text.startswith("Cleared") for line in state.log.lines) == cleared
 

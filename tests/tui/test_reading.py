@@ -206,7 +206,7 @@ async def test_the_details_hold_the_elections_card(tmp_path):
         await board.drawn()
         text = board.text()
         assert "kill :6100 → :6200, term 7" in text
-        assert "▒ leader claim 1.30 s" in text
+        assert "▒ leader named 1.30 s" in text
 
 
 def test_large_screens_have_more_columns_and_panes():

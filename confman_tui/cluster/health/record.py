@@ -5,7 +5,7 @@ from __future__ import annotations
 from copy import copy
 from dataclasses import dataclass, replace
 
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Role, Severity
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,6 +18,16 @@ class SeenFinding:
     seconds: float = 0.0
     """For how long it applied in total."""
     active: bool = False
+    cleared: bool = False
+    """Whether it was seen to end. Neither active nor cleared: its member is down, or another finding replaced it."""
+
+
+def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
+    """Return whether this assessment, which lacks the finding, is evidence that the problem is gone."""
+    down = {member.name for member in health.members if member.role is Role.DOWN}
+    unobserved = finding.subject in down or all(one.role in (Role.DOWN, Role.UNKNOWN) for one in health.members)
+    kinds = (finding.kind, Problem.NO_QUORUM) if finding.kind is Problem.NO_LEADER else (finding.kind,)
+    return not (unobserved or any(one.kind in kinds and one.subject == finding.subject for one in health.findings))
 
 
 class HealthRecord:
@@ -37,6 +47,7 @@ class HealthRecord:
                 times=seen.times + (key in current and not seen.active),
                 seconds=seen.seconds + elapsed * seen.active,
                 active=key in current,
+                cleared=key not in current and (seen.cleared or _shows_end_of(seen.finding, health)),
             )
             for key, seen in (current | self._seen).items()
         }

@@ -13,6 +13,7 @@ from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.comparison.model import Method, Metric, Unit
 from confman_tui.results.model import DrillRound, Repetition, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import figures_of
+from confman_tui.results.tables.election_words import STEP_NAMES
 
 LEAST = 0.01
 """Least change of throughput and median: smaller ones don't matter, however certain they are."""
@@ -28,12 +29,10 @@ time without writes. Their large number should not hide a change of the importan
 _PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p999": 99.9}
 _WORDS = {"p999": "p99.9"}
 _STEPS = {
-    "detect_s": "loss detected",
-    "claim_s": "new leader named",
-    "elect_s": "new leader leads",
-    "agree_s": "all nodes agree",
-    "first_write_s": "first write",
-    "recover90_s": "back at 90 %",
+    "detect_s": STEP_NAMES["detected_s"],
+    "claim_s": STEP_NAMES["claim_s"],
+    "elect_s": STEP_NAMES["serving_s"],
+    **{name: STEP_NAMES[name] for name in ("agree_s", "first_write_s", "recover90_s")},
     "without_writes_s": "write downtime",
     "return_s": "node recovery",
 }

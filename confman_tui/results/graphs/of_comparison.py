@@ -21,7 +21,7 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
     """Return graphs of the main metrics and of latency. Drills have no latency graph: it counts only successful
     requests, so it would hide the downtime."""
     sides = [("before", "old", comparison.old), ("after", "new", comparison.new)]
-    sides = [(role, one_line(f"{word}: {side.title}", 60), side) for role, word, side in sides]
+    sides = [(role, one_line(f"{word}: {side.label}" if side.label else word, 40), side) for role, word, side in sides]
     is_drill = comparison.old.counted == "round"
     names = _GRAPHED + _GRAPHED_IF_REPEATED * (max(comparison.old.runs, comparison.new.runs) > 1)
     bars = [

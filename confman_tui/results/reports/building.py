@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.cluster.elections import Election
+from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.account import (
     Happening,
@@ -65,7 +66,7 @@ def report_of(data: RunData) -> RunReport:
         headline=one_line(headline(data.ended) if data.ended is not None else said, 600),
         facts=_facts(data, elections, verification),
         warnings=tuple(warnings_of(data)),
-        findings=findings_of(data.ended) if data.ended is not None else (),
+        findings=_findings(data),
         thresholds=tables.thresholds_table(thresholds),
         series=data.series,
         story=story,
@@ -76,6 +77,14 @@ def report_of(data: RunData) -> RunReport:
         small_tables=[*filter(None, how_measured(data))],
         limits=tuple(limits_of(data)),
     )
+
+
+def _findings(data: RunData) -> tuple[Finding, ...]:
+    """Earlier releases saved some evidence without the start of the run, from which its sentences count."""
+    found, result = findings_of(data.ended) if data.ended is not None else (), data.result
+    if result is None or len(result.repeats) > 1:
+        return found
+    return tuple(one.timed_from(result.outcome.started - result.warmup_s) for one in found)
 
 
 def _health(data: RunData) -> list[Table]:

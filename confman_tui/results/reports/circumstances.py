@@ -26,6 +26,7 @@ from confman_tui.results.watch_words import pace_words
 
 _LOOPBACK = {"127.0.0.1", "localhost", "::1"}
 _LONG_GAP_S = 0.5
+_CONFMAN = "Confman"
 
 
 def part_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
@@ -44,21 +45,21 @@ def nodes_of(data: RunData) -> list[str]:
 
 
 def _system(data: RunData) -> str:
-    """``etcd 3.5.16``; empty if unknown, and for Confman."""
+    """``etcd 3.5.16``. Runs that name no system are Confman's."""
     system = part_of(data.document, "cluster").get("system")
-    return one_line(system, 40) if isinstance(system, str) and not system.lower().startswith("confman") else ""
+    return one_line(system, 40) if isinstance(system, str) and system else _CONFMAN
 
 
 def cluster_words(data: RunData) -> str:
-    """``demo cluster of 3 nodes``, ``127.0.0.1:6100 and 2 more nodes``."""
+    """``Confman demo cluster of 3 nodes``, ``etcd 3.5.16 at 127.0.0.1:2379 and 2 more nodes``."""
     nodes = nodes_of(data)
     count = f"{len(nodes)} node{'s' * (len(nodes) != 1)}"
     if part_of(data.document, "settings").get("demo") is True:
-        return " ".join(filter(None, (_system(data), f"demo cluster of {count}" if nodes else "demo cluster")))
+        return f"{_system(data)} demo cluster" + f" of {count}" * bool(nodes)
     if not nodes:
-        return ""
+        return _system(data)
     more = f" and {len(nodes) - 1} more node{'s' * (len(nodes) != 2)}" if len(nodes) > 1 else ""
-    return f"{short_node(nodes[0])}{more}"
+    return f"{_system(data)} at {short_node(nodes[0])}{more}"
 
 
 def how_measured(data: RunData) -> list[Table]:
@@ -145,7 +146,7 @@ def limits_of(data: RunData) -> list[str]:
     found: list[str] = []
     nodes = nodes_of(data)
     is_demo = part_of(data.document, "settings").get("demo") is True
-    if is_demo and not _system(data) and (result is None or result.fsync is not None):
+    if is_demo and _system(data).startswith(_CONFMAN) and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
     if nodes and not data.watched and all(_host(node) in _LOOPBACK for node in nodes):
         found.append("Nodes and load shared one machine: they competed for CPU.")

@@ -25,6 +25,7 @@ _LANE, _BETWEEN = 22, 5
 _FLAG_ROW, _FLAG_ROWS = 15, 6
 _LETTER = 6.6
 """Width of a letter."""
+_MARK_WORDS = {"fault": "┆ fault", "election": "┆ election", "gap": "write downtime (shaded)"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,28 +39,37 @@ class Picture:
     svg: Markup
 
 
-def picture(graph: Graph, height: float = 180) -> Picture:
-    """Draw a graph."""
-    inside = [_mark(mark, graph.x, height) for mark in graph.marks]
-    for line in graph.lines:
-        inside += _drawn(line, graph, height)
+def picture(graph: Graph, height: float = 180, flags: Sequence[tuple[float, str, str]] = ()) -> Picture:
+    """Draw a graph, and above it ``flags``: (moment, text, role)."""
+    texts, above = _flags(flags, graph.x, LEFT)
+    lines = [part for line in graph.lines for part in _drawn(line, graph, height)]
+    inside = [_mark(mark, graph.x, above + height) for mark in graph.marks]
+    inside += [tag("g", *lines, transform=f"translate(0 {above})")] if above else lines
     still: list[Markup] = []
     for value, text in graph.y.ticks(round(height / 45) * (2 if graph.y.log else 1)):
-        y = TOP + height * (1 - graph.y.share(value))
+        y = TOP + above + height * (1 - graph.y.share(value))
         still.append(tag("path", stroke=QUIET, d=f"M{LEFT} {number(y)}h{WIDTH}"))
         still.append(tag("text", text, x=LEFT - 8, y=y + 4, text_anchor="end"))
     if graph.x.unit is not Unit.SECONDS:
         for mark in graph.marks:
             at = LEFT + graph.x.share(mark.x) * WIDTH + 4
             still.append(tag("text", mark.text, x=at, y=TOP + 10, fill=colour(mark.role)))
-    legend = tuple((colour(role), word) for role, word in graph.legend)
-    return Picture(graph.title, graph.about, legend, _frame(graph.title, graph.x, height, inside, still))
+    marked = {mark.role: _MARK_WORDS[mark.role] for mark in graph.marks if flags and mark.role in _MARK_WORDS}
+    legend = tuple((colour(role), word) for role, word in (*graph.legend, *marked.items()))
+    svg = _frame(graph.title, graph.x, above + height, inside, still, texts=texts)
+    return Picture(graph.title, graph.about, legend, svg)
 
 
 def _frame(
-    label: str, x: Axis, height: float, inside: Sequence[Markup], around: Sequence[Markup], left: float = LEFT
+    label: str,
+    x: Axis,
+    height: float,
+    inside: Sequence[Markup],
+    around: Sequence[Markup],
+    left: float = LEFT,
+    texts: Sequence[Markup] = (),
 ) -> Markup:
-    """The complete picture: ``inside`` zooms, ``around`` does not."""
+    """The complete picture: ``inside`` zooms, ``around`` does not, and ``texts`` are drawn over both."""
     over_time = x.unit is Unit.SECONDS
     plot = tag(
         "svg",
@@ -90,6 +100,7 @@ def _frame(
         tag("path", stroke=QUIET, d=f"M{left} {TOP + height:g}h{WIDTH}"),
         tag("g", *ticks, class_="ticks", data_y=TOP + height),
         *([cross] if over_time else []),
+        *([tag("g", *texts, class_="labels")] if texts else []),
         class_="graph time" if over_time else "graph",
         viewBox=f"0 0 {left + WIDTH + RIGHT:g} {height + TOP + BOTTOM:g}",
         role="img",
@@ -164,9 +175,7 @@ def lanes(
             inside.append(_block(span, x, y))
             if span.label:
                 texts.append(_label(span, next_s, x, left, TOP + y + 15))
-    svg = _frame(title, x, height, inside, around, left)
-    # after the nested picture, so that texts are drawn over their periods
-    whole = Markup(svg.removesuffix("</svg>")) + tag("g", *texts, class_="labels") + Markup("</svg>")
+    whole = _frame(title, x, height, inside, around, left, texts)
     kinds = {span.kind for lane in rows for span in lane.spans}
     return Picture(title, about, tuple((colour(kind), word) for kind, word in legend.items() if kind in kinds), whole)
 

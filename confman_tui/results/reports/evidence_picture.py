@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from math import floor, log10
+
 from markupsafe import Markup
 
 from confman_tui.history.finding import Finding
@@ -29,7 +32,9 @@ def evidence_picture(finding: Finding) -> Picture | None:
         label, end = one_line(bar.label, 28), max(bar.end, bar.start + length * _LEAST_SHARE)
         span = Span(bar.start - zero, end - zero, "fault" if bar.violation else "ok", "", label)
         rows.append(Lane(f"{lane_name(bar)}: {label}", (span,)))
-    ticks = [first + length * step / _TICKS for step in range(_TICKS + 1)]
-    named = tuple((at - zero, evidence.time_text(at)) for at in ticks)
-    axis = Axis(first - zero, first - zero + length * 1.02, named=named)
+    axis = Axis(first - zero, first - zero + length * 1.02)
+    digits = max(0, -floor(log10(length / _TICKS)))
+    ticks = [at for at, _ in axis.ticks(_TICKS)]
+    named = [(at, f"{at:.{digits}f} s" if evidence.unit == "s" else evidence.time_text(at + zero)) for at in ticks]
+    axis = replace(axis, named=tuple(named))
     return lanes(title, about, rows, axis, {"fault": "violation", "ok": "context"}, left=300)

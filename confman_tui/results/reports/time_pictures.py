@@ -30,9 +30,12 @@ _NO_WRITES = {"no-writes": "write downtime"}
 
 def over_time(story: Story) -> list[Picture]:
     """Throughput, latency, failures (where there were any) and the cluster's lanes, on one axis."""
-    graphs = ((throughput(story), 170), (_latency(story), 190), (_failures(story), 90)) if story.rows else ()
-    streams = [(_streams(story, view), 170) for view in (WATCHES, LEASES)]
-    return [*(picture(graph, height) for graph, height in (*graphs, *streams) if graph is not None), _lanes(story)]
+    graphs = [(throughput(story), 170), (_latency(story), 190), (_failures(story), 90)] if story.rows else []
+    graphs += [(_streams(story, view), 170) for view in (WATCHES, LEASES)]
+    faults = [(flag.x, flag.text, flag.role) for flag in story.flags if flag.role == Kind.FAULT]
+    # the top graph names the fault lines of all
+    shown = [picture(graph, height, () if at else faults) for at, (graph, height) in enumerate(graphs) if graph]
+    return [*shown, _lanes(story)]
 
 
 def _axis(length_s: float) -> Axis:
@@ -132,7 +135,7 @@ def waterfall(elections: Sequence[Election], name: Name = short_node) -> Picture
     about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen healthy."
     about += f" The {len(shown)} longest of {len(held)}." if len(held) > len(shown) else ""
     axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
-    legend = {**{f"step-{index}": words for index, (_, words, _) in enumerate(STEPS)}, **_NO_WRITES}
+    legend = {**{f"step-{index}": words for index, (_, words) in enumerate(STEPS)}, **_NO_WRITES}
     return lanes("Elections, step by step", about, rows, axis, legend, left=230)
 
 

@@ -26,7 +26,7 @@ from confman_tui.results.statistics.drill_rounds import (
     figures_of,
     spread_rows,
 )
-from confman_tui.results.tables.election_words import term_words
+from confman_tui.results.tables.election_words import STEP_NAMES, term_words
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.tables.return_words import unserved_words
@@ -35,7 +35,7 @@ from confman_tui.results.verdict import verdict_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS
 from confman_tui.settings.scenarios import DRILL_NAME
 
-_STEPS = ("detected", "elected", "agreed", "write ok", "90 %")
+_STEPS = tuple(STEP_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s"))
 """The titles of `SINCE_FAULT`."""
 _COSTS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
 """What a round cost clients, by column title."""
@@ -97,7 +97,7 @@ def _election_table(rounds: Sequence[DrillRound], name: Name) -> Table:
         for key in spread_rows(checked):
             rows.append((key, "", "", *(hundredths(spread[measure][key]) for measure in measures), ""))
     heading = ("round", "fault", "node", *_STEPS, *_COSTS, "term")
-    spare = ("agreed", "term", "detected", "90 %", "write ok", "elected")
+    spare = ("agreed", "term", "detected", "90 % rate", "write ok", "elected")
     return Table("Rounds", heading, rows, [_STEPS_NOTE] * any(one.election for one in rounds), 3, spare=spare)
 
 

@@ -17,14 +17,18 @@ from confman_tui.results.formatting import (
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import NO_TABLE, Table
 
-STEPS = (
-    ("lost_s", "leader lost", "leader lost"),
-    ("claim_s", "new leader named", "leader claim"),
-    ("serving_s", "new leader elected", "elected"),
-    ("first_write_s", "first write", "first write"),
-    ("recover90_s", "throughput back at 90 %", "90 % of req/s"),
-)
-"""The steps of an election: their fields of `Election`, their words, and those of a narrow place."""
+STEP_NAMES = {
+    "lost_s": "leader lost",
+    "detected_s": "detected",
+    "claim_s": "leader named",
+    "serving_s": "elected",
+    "agree_s": "agreed",
+    "first_write_s": "write ok",
+    "recover90_s": "90 % rate",
+}
+"""The one name of each election step, by its field of `Election`."""
+STEPS = tuple((field, name) for field, name in STEP_NAMES.items() if field not in ("detected_s", "agree_s"))
+"""(field, name) of the steps that an election's bar shows."""
 
 
 def term_words(election: Election, to: str = " to ") -> str:
@@ -70,7 +74,7 @@ def happened_table(happened: Sequence[Happening], began: float) -> Table:
 
 def elections_table(elections: Sequence[Election], name: Name = short_node) -> Table:
     """Each election's steps in seconds."""
-    fields = {short: field for field, _, short in STEPS} | {"all agree": "agree_s"}
+    fields = {words: field for field, words in STEP_NAMES.items() if field != "detected_s"}
     rows = [
         (
             *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name)),
@@ -82,7 +86,9 @@ def elections_table(elections: Sequence[Election], name: Name = short_node) -> T
         )
         for one in elections
     ]
-    notes = ["Seconds from the fault (or from when the old leader was last seen healthy); 90 %: of the rate before."]
+    notes = [
+        "Seconds from the fault (or from when the old leader was last seen healthy); 90 % rate: throughput is back."
+    ]
     if any(election.writes_from_poll for election in elections):
         notes.append("Without writes in flight, write downtime counts from the last healthy poll.")
     notes += [

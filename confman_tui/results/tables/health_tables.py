@@ -117,7 +117,7 @@ def seen_findings_table(record: HealthRecord) -> Table:
             clock_time(one.first_at, "%Y-%m-%d %H:%M:%S"),
             one.finding.severity,
             one.finding.text,
-            "active" if one.active else "cleared",
+            "active" if one.active else "cleared" if one.cleared else "not seen to clear",
             str(one.times),
             short_seconds(one.seconds),
         )
@@ -127,7 +127,7 @@ def seen_findings_table(record: HealthRecord) -> Table:
         "Health findings",
         ("first seen", "severity", "finding", "at the end", "times", "total duration"),
         rows,
-        notes=[f"{one.finding.text}: {one.finding.advice}" for one in seen if one.active],
+        notes=[f"{one.finding.text}: {one.finding.advice}" for one in seen if not one.cleared],
         texts=4,
         tones=[SEVERITY_TONES[one.finding.severity] for one in seen],
     )

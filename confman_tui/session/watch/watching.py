@@ -94,7 +94,7 @@ class WatchSession(Session):
             finding, word = seen.finding, seen.finding.kind.replace("_", " ")
             brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
             passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
-            text = finding.text + ", since cleared" * (not seen.active)
+            text = finding.text + ", since cleared" * seen.cleared
             if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
                 yield ExitReason(EXIT_UNHEALTHY, text, f"{finding.subject} alarm")
             elif finding.kind in CONTRADICTIONS:

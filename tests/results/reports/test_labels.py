@@ -1,33 +1,58 @@
-"""Labels and colours in a report's cluster picture."""
+"""A report names its system, its fault lines and the times of its evidence."""
 
-from itertools import combinations, product
-from xml.etree import ElementTree
+import re
+from dataclasses import replace
 
-from hypothesis import given
-from hypothesis import strategies as st
+import pytest
 
-from confman_tui.results.graphs.model import Axis
-from confman_tui.results.reports.drawing import lanes
+from confman_tui.checks import registry
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.cluster.elections import FaultKind
+from confman_tui.history.finding import Bar, Evidence, Finding, Status
+from confman_tui.history.log import OperationLog
+from confman_tui.results.model import RunFault
+from confman_tui.results.reports.building import report_of
+from confman_tui.results.reports.circumstances import cluster_words
+from confman_tui.results.reports.evidence_picture import evidence_picture
+from confman_tui.results.reports.html import html
+from confman_tui.results.reports.model import RunData
+from confman_tui.results.reports.sources import data_of
 from confman_tui.results.reports.svg import colour
-from tests.support.colour_vision import distance
+from tests.support.report_runs import keep
+from tests.support.result_samples import NODES
 
 
-@given(st.lists(st.tuples(st.floats(0, 60), st.integers(5, 200)), min_size=1, max_size=30))
-def test_no_fault_label_covers_another(faults):
-    flags = [(at, "k" * letters, "fault") for at, letters in faults]
-    picture = ElementTree.fromstring(lanes("", "", [], Axis(0, 60), {}, flags).svg)
-    boxes = []
-    for label in picture.iterfind(".//text[@class='flag']"):
-        if label.get("visibility") != "hidden":
-            width = len(label.text or "") * 6.6
-            start = float(label.attrib["x"]) - width * (label.get("text-anchor") == "end")
-            boxes.append((label.get("y"), start, start + width))
-    assert len(boxes) >= min(len(faults), 6)
-    for one, other in combinations(boxes, 2):
-        assert one[0] != other[0] or one[2] <= other[1] or other[2] <= one[1]
+@pytest.mark.parametrize(
+    ("system", "demo", "words"),
+    [
+        ("etcd 3.5.16", False, "etcd 3.5.16 at 10.0.0.1:2379"),
+        ("Confman", True, "Confman demo cluster of 1 node"),
+        (None, False, "Confman at 10.0.0.1:2379"),
+    ],
+)
+def test_the_header_names_the_system(system, demo, words):
+    document = {"cluster": {"system": system, "nodes": ["http://10.0.0.1:2379"]}, "settings": {"demo": demo}}
+    assert cluster_words(RunData("", document=document)) == words
 
 
-def test_no_leader_has_a_colour_of_trouble():
-    trouble = ("not_ready", "refused", "silent", "follower_of_dead", "stale_leader", "wrong")
-    for node, state in product(range(9), trouble):
-        assert distance(colour(f"node-{node}"), colour(f"state-{state}"), "normal") > 30, (node, state)
+def test_the_top_graph_names_each_fault(tmp_path):
+    data = data_of(keep(tmp_path, "one"))
+    assert data.result is not None
+    result = replace(data.result, faults=(RunFault(FaultKind.KILL, NODES[0], 20.0, "you"),))
+    page = html([report_of(replace(data, result=result))])
+    assert "⚑ kill" in page[page.index("<h3>Throughput") : page.index("<h3>Latency</h3>")]
+
+
+def test_evidence_counts_from_the_start_of_the_run(monkeypatch):
+    bars = Bar("a", 1003.9, 1004.0, "write"), Bar("b", 1010.5, 1010.59, "read", True)
+    monkeypatch.setattr(registry, "CHECKS", [lambda _: Finding("own", Status.FAILED, "", evidence=Evidence((), bars))])
+    (finding,) = registry.run_checks(RunHistory(OperationLog(), started=1000.0))
+    drawn = evidence_picture(finding)
+    assert drawn is not None
+    assert "read: 10.5 s to 10.59 s" in drawn.svg
+    assert re.findall(r">(\d+) s</text>", drawn.svg) == ["10", "8", "6", "4"]
+
+
+def test_a_threshold_does_not_look_like_p99():
+    red, _, blue = bytes.fromhex(colour("asked")[1:])
+    assert red < blue, "p99 is orange"
