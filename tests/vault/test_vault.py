@@ -35,8 +35,14 @@ def document(vault, folder, arguments):
 
 def test_status_detects_vault_and_finds_it_healthy(vault, tmp_path):
     status = document(vault, tmp_path, "status")
-    assert (status["health"], status["cluster"]["leader"]) == ("healthy", vault.leader().url)
-    assert status["cluster"]["system"].startswith("Vault ")
+    assert (status["health"], status["failure_tolerance"]) == ("healthy", 1)
+    assert [one["endpoint"] for one in status["members"] if one["role"] == "leader"] == [vault.leader().url]
+    assert all(one["evidence"]["serves"] and one["evidence"]["progresses"] for one in status["members"])
+    assert status["system"].startswith("Vault ")
+
+
+def test_without_a_token_nothing_shows_that_it_is_healthy(vault, tmp_path):
+    assert json.loads(run(["status", "--json", *vault.flags], tmp_path).stdout)["health"] != "healthy"
 
 
 @pytest.mark.parametrize("options", ["", "--system vault --system-option mount=old"], ids=["v2", "v1"])
@@ -51,9 +57,9 @@ def test_the_default_scenarios_fail_nothing_and_lose_nothing(vault, tmp_path, op
 
 
 def test_compare_and_swap_needs_version_2(vault, tmp_path):
-    (row,) = document(vault, tmp_path, "--headless --scenario cas-10u --duration 1s")["scenarios"]
-    (counters,) = (check for check in row["checks"] if check["check"] == "counters")
-    assert (row["failures"], counters["status"]) == (0, "passed")
+    result = document(vault, tmp_path, "--headless --scenario cas-10u --duration 1s")
+    (counters,) = (one for one in result["verdict"]["findings"] if one["check"] == "counters")
+    assert (result["scenarios"][0]["failures"], counters["status"]) == (0, "passed")
     assert program(vault, tmp_path, "--headless --scenario cas-10u --system-option mount=old").returncode == 2
 
 

@@ -1,0 +1,39 @@
+"""The manual's example of a plug-in, on real etcd."""
+
+import json
+
+import pytest
+
+from tests.support.etcd_members import etcd_members
+from tests.support.plugins import EXAMPLE, plugin_flags
+from tests.support.program import SUITE, run
+
+pytestmark = pytest.mark.etcd
+
+BARE = "\n".join(line for line in EXAMPLE.partition("    def keys(")[0].splitlines() if '=node.get("raft' not in line)
+"""Without term, indexes, listing and members."""
+
+
+def document(arguments, flags, folder):
+    done = run([*arguments.split(), "--json", *flags], folder, timeout_s=200)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return json.loads(done.stdout)
+
+
+def test_status_and_the_default_scenarios(tmp_path):
+    with etcd_members() as cluster:
+        flags = plugin_flags(tmp_path, EXAMPLE, cluster.urls)
+        status = document("status", flags, tmp_path)
+        assert (status["health"], len(status["members"])) == ("healthy", 3)
+        rows = document("--headless --duration 0.5s", flags, tmp_path)["scenarios"]
+        assert {row["name"]: row["failures"] for row in rows} == dict.fromkeys(SUITE, 0)
+        assert cluster.key_count() == 0
+
+
+def test_a_drill_with_only_the_required_methods(tmp_path):
+    with etcd_members() as cluster:
+        before, flags = cluster.leader().url, plugin_flags(tmp_path, BARE, cluster.urls)
+        drill = document("drill --fault pause --rounds 1 --allow-faults --yes", flags, tmp_path)
+        assert drill["rounds"][0]["new_leader"] == cluster.leader().url != before
+        assert drill["rounds"][0]["term_after"] is None
+        assert cluster.key_count() == 0
