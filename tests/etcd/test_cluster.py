@@ -42,13 +42,13 @@ def test_nodes_come_back_after_faults_and_kept_data_on_other_ports(tmp_path):
 
 
 PROGRAM = """
-import json, signal
+import json, psutil, signal
 from confman_tui.demo.etcd import EtcdCluster
-cluster = EtcdCluster(election_timeout_ms=(300, 600))
+cluster = EtcdCluster(election_timeout_ms=(300, 600), relay=True)
 cluster.start()
 cluster.wait_ready(60)
 cluster.pause(cluster.urls[0])
-print(json.dumps(list(cluster.pids.values())), flush=True)
+print(json.dumps([child.pid for child in psutil.Process().children()]), flush=True)
 signal.pause()
 """
 
@@ -66,7 +66,7 @@ def test_with_sigkill_of_the_program_no_process_and_no_folder_survives(tmp_path,
     )
     assert program.stdout is not None
     pids = json.loads(program.stdout.readline())
-    assert len(pids) == 3
+    assert len(pids) == 5  # with the relay, and the process that removes the folder
     program.kill()
     program.communicate()
     wait_for(lambda: not list(temporary.iterdir()), "the folder removed")

@@ -147,6 +147,7 @@ _TEXTS = {
     "pause-cmd": "pause {number}",
     "resume-cmd": "resume {number}",
     "isolate-cmd": "cut {index}",
+    "partition-cmd": "cut {host} {peer_host}",
     "heal-cmd": "heal {index}",
     "rounds": "9",
     "fault": "pause",

@@ -119,7 +119,8 @@ class _Standing:
         """The nodes with a fault that was not undone. A killed or paused node that answers was brought back by someone
         else."""
         standing = self._incidents.injector.standing()
-        return {
+        from_leader = {end for one in standing if one.peer and view.leader in one.nodes for end in one.nodes}
+        return {node for node in from_leader if node != view.leader} | {
             one.node for one in standing if one.kind in CUT_OFF or (one.kind in AWAY and one.node not in view.answering)
         }
 

@@ -90,6 +90,7 @@ ACTIONS: tuple[Action, ...] = (
     Action("kill", "k", "kill leader", "Kill the leader's process (SIGKILL)", "Elections", 4),
     Action("pause", "p", "pause leader", "Pause the leader's process (SIGSTOP); again: resume it", "Elections", 6),
     Action("isolate", "i", "isolate leader", "Cut the leader's Raft links, its HTTP stays up", "Elections", 9),
+    Action("partition", "P", "partition", "Cut the Raft link between two nodes", "Elections", 15),
     Action("fault", "f", "fault", "Inject a fault on a follower", "Elections", 8),
     Action("revive", "r", "revive", "Undo our faults: restart, resume or reconnect every node", "Elections", 1),
     Action("members", "m", "members", "Members, their health, and what to do about each finding", "Cluster", 6),

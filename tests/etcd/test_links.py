@@ -1,0 +1,121 @@
+"""Round-trip time and link faults on the demo's etcd, checked by clients that share no code with the program."""
+
+import asyncio
+import base64
+import contextlib
+import http.client
+import itertools
+import json
+import statistics
+import threading
+import time
+from urllib.parse import urlsplit
+
+import pytest
+
+from confman_tui import api
+from confman_tui.demo.etcd import EtcdCluster
+from tests.support.waiting import DEADLINE_S, wait_for
+
+pytestmark = pytest.mark.etcd
+PUT = json.dumps({"key": base64.b64encode(b"independent").decode(), "value": "eA=="})
+WRITE_EVERY_S = 0.01
+
+
+def post(url, path, body="{}", timeout_s=1.0):
+    """The response's JSON; None if there was no successful one."""
+    with contextlib.closing(http.client.HTTPConnection(urlsplit(url).netloc, timeout=timeout_s)) as connection:
+        try:
+            connection.request("POST", path, body)
+            response = connection.getresponse()
+        except OSError:
+            return None
+        return json.loads(response.read()) if response.status == 200 else None
+
+
+def writes(url):
+    return post(url, "/v3/kv/put", PUT) is not None
+
+
+def leader_first(cluster):
+    def follows(url):
+        status = post(url, "/v3/maintenance/status", timeout_s=DEADLINE_S)
+        return status.get("leader") != status["header"]["member_id"]
+
+    assert cluster.wait_ready(DEADLINE_S)
+    return sorted(cluster.urls, key=follows)
+
+
+def test_a_write_on_the_leader_takes_one_round_trip_and_data_opens_with_and_without_the_relay(tmp_path):
+    with EtcdCluster(data_dir=tmp_path) as direct:
+        assert writes(leader_first(direct)[0])
+    with EtcdCluster(data_dir=tmp_path, rtt_ms=50) as cluster:
+        leader, seconds = leader_first(cluster)[0], []
+        assert post(leader, "/v3/kv/range", json.dumps({"key": json.loads(PUT)["key"]}), DEADLINE_S)["count"] == "1"
+        for _ in range(20):
+            began = time.monotonic()
+            assert writes(leader)
+            seconds.append(time.monotonic() - began)
+    assert 0.05 <= min(seconds) < 0.07
+    assert not [path for path in tmp_path.rglob("*") if path.is_socket() or path.is_symlink()]
+
+
+def test_a_partition_cuts_one_link_and_an_isolation_all():
+    with EtcdCluster(relay=True) as cluster:
+        leader, one, other = leader_first(cluster)
+        cluster.partition(one, other)
+        assert all(map(writes, cluster.urls))
+        cluster.kill(leader)
+        until = time.monotonic() + 3  # more than the longest election timeout
+        while time.monotonic() < until:
+            assert not writes(one)
+        cluster.heal(one)
+        wait_for(lambda: writes(one), "writes after the heal")
+        cluster.restart(leader)
+        leader, one, _ = leader_first(cluster)
+        cluster.isolate(leader)
+        wait_for(lambda: writes(one), "a new leader")
+        assert not writes(leader)
+        cluster.heal(leader)
+        wait_for(lambda: writes(leader), "the old leader back")
+
+
+async def write_steadily(urls, acknowledged, stop):
+    """Send puts to the members in turn, at a fixed rate and each on a new connection, and note when they succeed."""
+
+    async def put(url):
+        with contextlib.suppress(OSError):
+            async with asyncio.timeout(0.5):
+                reader, writer = await asyncio.open_connection(urlsplit(url).hostname, urlsplit(url).port)
+                with contextlib.closing(writer):
+                    writer.write(f"POST /v3/kv/put HTTP/1.0\r\nContent-Length: {len(PUT)}\r\n\r\n{PUT}".encode())
+                    if b" 200 " in await reader.readline():
+                        acknowledged.append(time.monotonic())
+
+    async with asyncio.TaskGroup() as tasks:
+        for url in itertools.takewhile(lambda _: not stop.is_set(), itertools.cycle(urls)):
+            tasks.create_task(put(url))
+            await asyncio.sleep(WRITE_EVERY_S)
+
+
+@pytest.mark.slow
+def test_ten_isolation_rounds_agree_with_an_independent_writer(tmp_path):
+    acknowledged, stop = [], threading.Event()
+    with api.demo(system="etcd") as cluster:
+        writer = threading.Thread(target=asyncio.run, args=(write_steadily(cluster.nodes, acknowledged, stop),))
+        writer.start()
+        try:
+            result = cluster.drill(fault="isolate", rounds=10, output_dir=tmp_path)
+        finally:
+            stop.set()
+            writer.join()
+    gaps = [after - before for before, after in itertools.pairwise(acknowledged) if after - before > 0.5]
+    for election, gap in zip(result.elections, gaps, strict=False):
+        print(f"{election.cause}: {election.write_downtime_s} ± {election.uncertainty_s} s, independent {gap:.3f} s")
+    assert result.passed, result.summary
+    assert result.json["verification"]["acknowledged"] > result.json["verification"]["lost"] == 0
+    assert [election.cause for election in result.elections] == ["injected"] * 10
+    # The gap includes a wait for the next write at each end, and every third write goes to the old leader.
+    overshoot_s = 3 * statistics.median(after - before for before, after in itertools.pairwise(acknowledged))
+    for election, gap in zip(result.elections, gaps, strict=True):
+        assert gap - overshoot_s - election.uncertainty_s <= election.write_downtime_s <= gap + election.uncertainty_s
