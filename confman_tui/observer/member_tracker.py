@@ -44,6 +44,8 @@ class MemberWatch:
         self._identity = set(membership.identity)
         self._raft_ids = {m.endpoint: m.raft_id for m in membership.members if m.endpoint and membership.reported}
         """What each endpoint called itself when it last belonged to this cluster."""
+        self._voted: set[str] = set()
+        """The Raft IDs of all that were seen to have a vote."""
         self._responding: set[str] = set()
         self._foreign: set[str] = set()
         self._proxies = set(membership.proxies)
@@ -52,7 +54,8 @@ class MemberWatch:
         self._reading: asyncio.Task[None] | None = None
 
     def screen(self, poll: Poll) -> Poll:
-        """The poll itself, or a failed one if a node of another cluster responded."""
+        """The poll itself, or a failed one if a node of another cluster responded. A voter that has lost its vote is
+        no learner, but not ready: the cluster can't spare another one yet."""
         self._responding.discard(poll.node)
         if self._system is None or poll.own_name is None:
             return poll
@@ -69,6 +72,11 @@ class MemberWatch:
         self._raft_ids[poll.node] = poll.own_name
         if poll.proxy:
             self._proxies.add(poll.node)
+        self._voted.update(member.raft_id for member in self._membership.voters)
+        if poll.ready and not poll.learner:
+            self._voted.add(poll.own_name)
+        elif poll.learner and poll.own_name in self._voted and self._system.members_rejoin:
+            return replace(poll, ready=False, learner=False)
         return poll
 
     def _is_foreign(self, poll: Poll) -> bool:

@@ -149,8 +149,8 @@ class Consul:
     )
 
     def status(self, code: int, body: bytes) -> Status:
-        """See `System`. Servers name the leader by the address at which they talk to each other. One that returned has
-        no vote for 10 to 25 s: until then it is not ready, since the cluster can't spare another one."""
+        """See `System`. Servers name the leader by the address at which they talk to each other. One without a vote
+        is a learner: a read replica for good, a server that returned for 10 to 25 s."""
         try:
             answer = json.loads(body)
             if "Server" in answer["Config"] and not answer["Config"]["Server"]:
@@ -162,6 +162,7 @@ class Consul:
             state, term, leader = raft["state"], raft["term"], answer["Stats"]["consul"]["leader_addr"]
             address = f"{_host(member['Addr'])}:{member['Tags']['port']}"
             votes = f"Suffrage:Voter ID:{answer['Config']['NodeID']} " in raft["latest_configuration"]
+            learns = f"Suffrage:Nonvoter ID:{answer['Config']['NodeID']} " in raft["latest_configuration"]
             servers = tuple(map(line, _SERVER_ID.findall(raft["latest_configuration"])))
             version = line(answer["Config"]["Version"])
         except (ValueError, KeyError, TypeError, RecursionError):
@@ -177,12 +178,13 @@ class Consul:
         leads = state == "Leader" and known
         return Status(
             leads,
-            known and votes,
+            known and (votes or learns),
             int(term),
             leader if known else None,
             address,
             version,
             identity=servers,
+            learner=learns,
             vitals=consul_health.vitals_of(version, raft),
             connection_limit=_limit(answer),
         )
@@ -219,6 +221,8 @@ class Consul:
             return Outcome(Meaning.MISSING, False)
         if code == 429 and "concurrent connections" in text:
             text = f"too many connections from this address ({self.facts.connection_limit_setting})"
+        if code == 413:
+            text = text.partition(". See ")[0]
         if code in _OF_STATUS:
             return _OF_STATUS[code]._replace(text=text if code != 200 else "")
         for part, meaning, not_done in _OF_TEXT:
@@ -349,8 +353,8 @@ class _Roles:
     """Follows a server's role: who leads by ``/v1/status/leader``, whether it has a vote by ``/v1/operator/raft``.
 
     Neither tells the term or which server answers. For those the agent's description of itself is needed, of 8 KB:
-    it is read now and then, after a change, and until the server is ready again. It also stands in for the list of
-    servers where the token may not read that.
+    it is read now and then, after a change, and for as long as the server has no vote. It also stands in for the
+    list of servers where the token may not read that.
     """
 
     def __init__(self, consul: Consul) -> None:
@@ -374,8 +378,8 @@ class _Roles:
                 return None
         elif known is not None and asked is _SERVERS:
             try:
-                votes = any(one["Address"] == known.member and one["Voter"] for one in json.loads(body)["Servers"])
-                known = self._known = replace(known, ready=votes)
+                votes = [one["Voter"] for one in json.loads(body)["Servers"] if one["Address"] == known.member]
+                known = self._known = replace(known, ready=bool(votes), learner=bool(votes) and not any(votes))
             except (ValueError, KeyError, TypeError, RecursionError):
                 self._may_list = False
         else:
@@ -388,7 +392,7 @@ class _Roles:
                 self.status_request = _SERVERS
                 return None
         due = asked is _LEADER and (self._polls in _EARLY_POLLS or self._polls % _REMEMBERED_POLLS == 0)
-        if known.ready and not due:
+        if known.ready and not (known.learner or due):
             self.status_request = _LEADER
         if known.vitals is not None:
             self._known = replace(known, vitals=None)  # they are true only of this moment

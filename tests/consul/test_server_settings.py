@@ -1,5 +1,6 @@
 """Consul's limits, tokens and non-voters, as they are."""
 
+import json
 import uuid
 
 import pytest
@@ -44,3 +45,13 @@ def test_an_outage_is_not_blamed_on_the_token(tmp_path):
             done = run([*command, *cluster.flags], tmp_path, CONFMAN_BENCH_API_KEY=master)
             assert done.returncode != 0
             assert "has no leader" in done.stderr + done.stdout
+
+
+def test_a_server_that_never_votes_is_a_learner(tmp_path):
+    with consul_cluster(config={"autopilot": {"server_stabilization_time": "10h"}}) as cluster:
+        cluster.add_server()
+        wait_for(lambda: len(cluster._get(cluster.leader(), "operator/raft/configuration")["Servers"]) == 4)
+        done = run(["status", "--json", *cluster.flags], tmp_path)
+    assert done.returncode == 0, done.stdout
+    members = json.loads(done.stdout)["members"]
+    assert [(member["name"], member["role"]) for member in members if not member["voter"]] == [("n4", "learner")]

@@ -70,12 +70,12 @@ def test_the_server_decides_on_large_values(tmp_path):
     workload = tmp_path / "large.toml"
     with etcd({"max-request-bytes": 2_500_000}) as cluster:
         for size, protocol in (("3MB", "http"), ("20MB", "grpc")):
-            workload.write_text(f'users = 1\nvalue_size = "{size}"\n[operations]\nput = 1\n')
+            workload.write_text(f'users = 1\nkeys = 2\nvalue_size = "{size}"\n[operations]\nput = 1\n')
             large = [*HEADLESS, "--workload", str(workload), "--duration", "1", *cluster.flags]
             refused = run([*large, "--protocol", protocol], tmp_path)
             assert (refused.returncode, "--max-request-bytes" in refused.stderr) == (2, True), refused.stderr
         assert post(cluster.urls[0], "kv/range", key="AA==")["header"]["revision"] == "1"
-        workload.write_text('users = 1\nvalue_size = "2MB"\nthink_time = "200ms"\n[operations]\nput = 1\n')
+        workload.write_text('users = 1\nkeys = 2\nvalue_size = "2MB"\nthink_time = "200ms"\n[operations]\nput = 1\n')
         done = run(large, tmp_path)
     assert done.returncode == 0, done.stderr
 

@@ -144,11 +144,13 @@ def test_a_calm_server_is_only_asked_who_leads_and_a_change_shows_in_the_same_po
     assert poll(reader, answers) == (electing, [SELF])
 
 
-def test_a_server_without_a_vote_is_not_ready_until_it_has_one():
+def test_a_server_without_a_vote_is_a_learner_until_it_has_one():
     reader, answers = CONSUL.status_reader(), healthy()
     without = answers[SERVERS][1].replace(b'"Voter":true', b'"Voter":false')
-    assert not poll(reader, {**answers, SERVERS: (200, without)})[0].ready
-    assert poll(reader, answers)[0].ready
+    assert poll(reader, {**answers, SERVERS: (200, without)})[0].learner
+    assert not poll(reader, {**answers, SERVERS: (200, b'{"Servers":[]}')})[0].ready
+    voter = poll(reader, answers)[0]
+    assert (voter.ready, voter.learner) == (True, False)
 
 
 @pytest.mark.parametrize("answer", [(403, b"Permission denied"), (200, b'{"Servers":[7]}'), (200, b"[]")])

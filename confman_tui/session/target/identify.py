@@ -20,6 +20,7 @@ from confman_tui.session.target.plugin_setup import configured_system, run_setup
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.cluster import AUTO
+from confman_tui.settings.setting import MONITORING
 from confman_tui.settings.values.numbers import size_words
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, ETCD, SYSTEMS
@@ -145,9 +146,14 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
         ClusterError: the nodes are none of the known systems.
     """
     nodes = demo or nodes_of(settings)
-    if not demo:
-        for node in nodes:
+    unresolved = []
+    for node in () if demo else nodes:
+        try:
             await event_loop.in_daemon_thread(partial(check_resolves, node))
+        except UsageError as error:
+            unresolved.append(error)
+            if settings.command not in MONITORING or len(unresolved) == len(nodes):
+                raise unresolved[0] from None
     known = configured_system(settings.system, settings) if settings.system != AUTO else CONFMAN if demo else None
     tls = context_for(nodes, TlsOptions.of(settings))
     found, served = await _identify(settings, nodes, tls, known, demo=bool(demo))

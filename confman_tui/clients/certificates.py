@@ -1,0 +1,85 @@
+"""Finds out when the certificates of the client, the servers and their CAs expire."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import ssl
+from base64 import b64decode
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import NamedTuple
+
+from confman_tui.clients.addresses import host_of, port_of
+from confman_tui.clients.tls import TlsOptions, make_context
+from confman_tui.core.errors import UsageError
+
+CLIENT = "the client certificate"
+_TIMEOUT_S = 2.0
+_PEM = re.compile(rb"-BEGIN CERTIFICATE-+([^-]+)")
+_VALIDITY = re.compile(rb"(?s)\x30.(?:\x17\x0d|\x18\x0f)\d+Z(?:\x17\x0d(\d{12})|\x18\x0f(\d{14}))Z")
+"""notBefore and notAfter in DER, as UTCTime or GeneralizedTime; the subject follows (RFC 5280, 4.1). The ``ssl`` module
+decodes only certificates that it has verified."""
+
+
+class Expiry(NamedTuple):
+    """When a certificate ends, in seconds since the epoch."""
+
+    certificate: str
+    at: float
+
+    def text(self, now: float) -> str:
+        """Say that it has expired, or will."""
+        verb = "has expired: it was valid until" if self.at <= now else "expires on"
+        return f"{self.certificate} {verb} {datetime.fromtimestamp(self.at, UTC):%Y-%m-%d %H:%M} UTC"
+
+
+async def read_expiries(nodes: Sequence[str], options: TlsOptions) -> list[Expiry]:
+    """Return the expiry of each certificate in use with these nodes that can be read. Nodes get only a handshake."""
+    nodes, found = [node for node in nodes if node.startswith("https:")], {}
+    with suppress(OSError, ValueError, UsageError):  # the files may be replaced at this moment
+        if not nodes:
+            return []
+        if options.cert_file and (own := _PEM.search(await asyncio.to_thread(Path(options.cert_file).read_bytes))):
+            found[CLIENT] = [b64decode(own[1])]
+        unverified = make_context(replace(options, insecure=True))
+        served = await asyncio.gather(*(_server_certificate(node, unverified) for node in nodes))
+        found |= {f"the certificate of {node}": [der] for node, der in zip(nodes, served, strict=True)}
+        cas = make_context(options).get_ca_certs(binary_form=True)
+        # a bundle may hold expired CAs that nothing depends on
+        found["the CA certificate"] = [ca for ca in cas if len(cas) == 1 or any(_issued(ca, der) for der in served)]
+    ends = {name: max(map(_not_after, ders), default=0.0) for name, ders in found.items()}
+    return [Expiry(name, at) for name, at in ends.items() if at]
+
+
+async def _server_certificate(node: str, context: ssl.SSLContext) -> bytes:
+    with suppress(OSError):
+        async with asyncio.timeout(_TIMEOUT_S):
+            _, writer = await asyncio.open_connection(host_of(node), port_of(node), ssl=context)
+        der: bytes | None = writer.get_extra_info("ssl_object").getpeercert(binary_form=True)
+        writer.transport.abort()
+        return der or b""
+    return b""
+
+
+def _not_after(der: bytes) -> float:
+    """Return 0 if it can't be read."""
+    with suppress(ValueError):
+        if found := _VALIDITY.search(der):
+            digits = found[2] or (b"20" if found[1] < b"50" else b"19") + found[1]
+            return datetime.strptime(f"{digits.decode()}Z", "%Y%m%d%H%M%S%z").timestamp()
+    return 0.0
+
+
+def _issued(ca: bytes, der: bytes) -> bool:
+    """Whether the CA's subject is the certificate's issuer, which ends where its validity begins."""
+    of_ca, of_der = _VALIDITY.search(ca), _VALIDITY.search(der)
+    if of_ca is None or of_der is None:
+        return False
+    subject = ca[of_ca.end() :]
+    extra = subject[1] - 128 if subject[1] > 127 else 0
+    length = int.from_bytes(subject[2 : 2 + extra]) if extra else subject[1]
+    return der[: of_der.start()].endswith(subject[: 2 + extra + length])
