@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from functools import cache
+from pathlib import Path
 
 from confman_tui.core.errors import EXIT_USAGE, EXIT_WORSE, ExitReason, UsageError, exit_code_of
 from confman_tui.results.comparison.compare import compare_runs
@@ -15,7 +17,7 @@ from confman_tui.results.comparison.words import worse_words
 from confman_tui.results.formatting import one_line
 from confman_tui.results.store.families import Families
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.results.store.run_store import RunStore, StoredRun, families_in
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import COMPARE, PROGRAM
 
@@ -76,8 +78,8 @@ def compare_all(
         UsageError: nothing could be compared.
         ResultsError: a file is damaged.
     """
-    families = Families(store.runs())
-    before, after = (_by_key(store, families, side) for side in (old, new))
+    families = cache(families_in)
+    before, after = (_by_key(families, side) for side in (old, new))
     if len(before) == 1 and len(after) == 1:
         # whatever they are: if they differ, the error says in what
         return [compare_runs(*before.values(), *after.values(), anyway=anyway)], []
@@ -101,17 +103,18 @@ def _called(key: _Key) -> str:
     return f"{scenario or kind}{of}{f' (step {number})' if number > 1 else ''}"
 
 
-def _by_key(store: RunStore, families: Families, runs: Sequence[StoredRun]) -> dict[_Key, list[StoredRun]]:
+def _by_key(families: Callable[[Path], Families], runs: Sequence[StoredRun]) -> dict[_Key, list[StoredRun]]:
     """The runs with their repeats and steps, each once, by their key."""
-    whole: dict[str, Manifest] = {}
+    whole: dict[str, StoredRun] = {}
     # Two searches try different rates, so only their results are compared.
     searches = {run.id for run in runs if run.manifest.objective}
     for run in runs:
         if run.id not in whole and run.manifest.parent not in searches:
-            whole |= {one.id: one for one in _expanded(families, run.manifest)}
+            whole |= {one.id: one for one in run.beside(_expanded(families(run.folder.parent), run.manifest))}
     found: dict[_Key, list[StoredRun]] = {}
     numbers: dict[tuple[str, str, int | None], int] = {}
-    for manifest in sorted(whole.values(), key=lambda run: (run.started, run.id)):
+    for run in sorted(whole.values(), key=lambda run: (run.manifest.started, run.id)):
+        manifest = run.manifest
         kind = "drill" if manifest.kind == "drill" else "scenario"
         payload = manifest.payload_bytes if manifest.parent else None
         number = 1
@@ -121,9 +124,7 @@ def _by_key(store: RunStore, families: Families, runs: Sequence[StoredRun]) -> d
             number = numbers[step] = numbers.get(step, 0) + 1
         elif manifest.parent:
             number = numbers.get((manifest.parent, manifest.scenario, payload), 1)
-        found.setdefault((kind, manifest.scenario, payload, number), []).append(
-            StoredRun(manifest, store.folder / manifest.id)
-        )
+        found.setdefault((kind, manifest.scenario, payload, number), []).append(run)
     return found
 
 
@@ -159,7 +160,7 @@ def _runs_of(store: RunStore, text: str, *, label_first: bool = False) -> tuple[
     """The runs with this label, or the run with this id; raises UsageError if there is neither."""
     if not text:
         raise UsageError(_USAGE)
-    labelled = store.labelled(text)
+    labelled = store.labelled(text) if store.output_dir.exists() else ()  # a directory needs no output folder
     if labelled and label_first:
         return labelled
     try:

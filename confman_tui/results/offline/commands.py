@@ -25,8 +25,8 @@ from confman_tui.results.files.history_file import read_history
 from confman_tui.results.files.output_folder import os_error_text, replacing
 from confman_tui.results.formatting import one_line, wrapped
 from confman_tui.results.offline.saved_run import check_saved
-from confman_tui.results.store.manifest import read_manifest
-from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.results.store.families import SERIES_KINDS
+from confman_tui.results.store.run_store import RunStore
 from confman_tui.results.tables.evidence import axis_lines
 from confman_tui.results.tables.findings import GLYPHS, finding_line
 from confman_tui.results.verdict import in_order
@@ -40,7 +40,7 @@ _EXACT = (1 << 53) - 1
 def run_check(settings: Settings) -> tuple[str, int]:
     """Returns the text for stdout and the exit code; raises UsageError."""
     if len(settings.words) != 1:
-        raise UsageError("check takes one saved run (its id, or latest) or one history file")
+        raise UsageError("check takes one saved run (an ID, latest or a directory) or one history file")
     word = settings.words[0]
     checked = _check(word, RunStore(settings.output_dir))
     verdict = in_order(filter(None, (one.reason for findings in checked.values() for one in findings)))
@@ -61,9 +61,9 @@ def run_check(settings: Settings) -> tuple[str, int]:
 def _check(word: str, store: RunStore) -> dict[str, list[Finding]]:
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
     exists, is_folder = os.path.exists, os.path.isdir
-    if exists(Path(word, "run.json")):
-        return check_saved(None, StoredRun(read_manifest(Path(word)), Path(word)))
-    if word == _STANDARD or "/" in word or word.endswith((".jsonl", ".json")) or (exists(word) and not is_folder(word)):
+    if word == _STANDARD or (
+        not is_folder(word) and (exists(word) or "/" in word or word.endswith((".jsonl", ".json")))
+    ):
         return {word: [check_linearizable(_parse(word))]}
     return check_saved(store, store.find(word))
 
@@ -85,8 +85,10 @@ def _parse(word: str) -> ParsedHistory:
 def export_history(settings: Settings) -> tuple[str, int]:
     """Returns the text for stdout and the exit code; raises UsageError."""
     if len(settings.words) != 1:
-        raise UsageError("export takes one saved run: its id, or latest")
+        raise UsageError("export takes one saved run: an ID, latest or a directory")
     run = RunStore(settings.output_dir).find(settings.words[0])
+    if run.manifest.kind in SERIES_KINDS:
+        raise UsageError(f"{run.id} has a history for each step: name one that `confman-tui runs show` lists for it")
     saved = read_history(run.folder)
     # a register with some of its writes missing would not be linearizable
     operations = [one for one in _as_registers(saved.history.log) if one.namespace not in saved.truncated]

@@ -37,7 +37,7 @@ def run_report(settings: Settings) -> tuple[str, int]:
         ResultsError: the report can't be written.
     """
     if not settings.words:
-        raise UsageError(f"{PROGRAM} {REPORT} takes the ID of each run to include, `latest`, or two labels as A..B")
+        raise UsageError(f"{PROGRAM} {REPORT} takes runs (an ID, `latest` or a directory each), or two labels as A..B")
     if len(settings.words) > _MOST_RUNS:
         raise UsageError(f"{PROGRAM} {REPORT} takes at most {_MOST_RUNS} runs, not {len(settings.words)}")
     store = RunStore(settings.output_dir)
@@ -50,7 +50,7 @@ def run_report(settings: Settings) -> tuple[str, int]:
         comparisons, problems = compare_all(store, old, new, anyway=settings.anyway)
         text = comparison_page(comparisons, [*problems, *map(str, store.problems)], format)
     else:
-        runs = tuple({run.id: run for run in map(store.find, settings.words)}.values())
+        runs = tuple({run.folder.resolve(): run for run in map(store.find, settings.words)}.values())
         text = report_text(store, runs, format, anyway=settings.anyway)
     said = [text.rstrip("\n")]
     if settings.output != STDOUT and (settings.output is not None or format == HTML):

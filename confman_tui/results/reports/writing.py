@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
@@ -88,6 +89,8 @@ def save(text: str, store: RunStore, runs: Sequence[StoredRun], format: str, pat
     """Write the text of a report, as `write_report` does."""
     if path is None:
         folder = runs[0].folder if len(runs) == 1 else store.output_dir
+        with contextlib.suppress(OSError):  # missing if all runs were named by their directories
+            folder.mkdir(parents=True, exist_ok=True)
         path = folder / FILE_NAMES[format]
     with replacing(path) as stream:
         stream.write(text)

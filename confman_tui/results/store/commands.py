@@ -7,8 +7,8 @@ from collections.abc import Sequence
 
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.results.formatting import one_line
-from confman_tui.results.store.listing import list_runs, shown, shown_as_json
-from confman_tui.results.store.run_store import RunStore
+from confman_tui.results.store.listing import list_runs, shown, shown_as_json, steps_listed
+from confman_tui.results.store.run_store import RunStore, remove_runs
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import PROGRAM, RUNS, WORDS
 from confman_tui.settings.values import closest, label
@@ -56,7 +56,10 @@ def _list(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[st
 
 def _show(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
     run = store.find(_one(words, "show"))
-    return (shown_as_json(run) if settings.json else shown(run)), EXIT_OK
+    if settings.json:
+        return shown_as_json(run), EXIT_OK
+    steps = [step.manifest for step in store.steps(run)]
+    return shown(run) + (f"\n\n{steps_listed(run.manifest, steps)}" if steps else ""), EXIT_OK
 
 
 def _label(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
@@ -67,7 +70,7 @@ def _label(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[s
     except ValueError as error:
         raise UsageError(f"the label {error}") from None
     run = store.find(words[0])
-    store.label(run.id, text)
+    store.label(str(run.folder), text)
     return (f"{run.id} is labelled: {text}" if text else f"{run.id} has no label"), EXIT_OK
 
 
@@ -77,7 +80,7 @@ def _rm(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str,
     chosen = store.chosen(words)
     if not _agreed(settings, tuple(one.id for one in chosen)):
         return "nothing is removed", EXIT_OK
-    return _gone(store.remove([one.id for one in chosen])), EXIT_OK
+    return _gone(remove_runs(chosen)), EXIT_OK
 
 
 def _prune(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:

@@ -5,7 +5,43 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable
 
+from confman_tui.results.model import SeriesKind
 from confman_tui.results.store.manifest import Manifest
+from confman_tui.results.verdict import State
+from confman_tui.settings.values import size_words
+
+SERIES_KINDS = ("series", "sweep")
+"""The kinds of runs that have steps. A capacity search is a series."""
+
+
+def folded_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
+    """Return the steps that a list shows only when their series is opened, in order, by the series' id.
+
+    A failed step keeps its own row unless the series says that it failed, which an aborted one does not.
+    """
+    by_id = {run.id: run for run in runs}
+    folded: dict[str, list[Manifest]] = {}
+    for run in sorted(by_id.values(), key=lambda one: (one.started, one.id)):
+        series = by_id.get(run.parent)
+        if series is None or series.parent or series.kind not in SERIES_KINDS:
+            continue
+        if run.figures.state != State.FAILED or series.figures.state == State.FAILED:
+            folded.setdefault(series.id, []).append(run)
+    return folded
+
+
+def steps_text(series: Manifest, count: int) -> str:
+    """``23 trials``, ``1 step``."""
+    return f"{count:,} {'trial' if series.objective else 'step'}{'s' * (count != 1)}"
+
+
+def step_value(step: Manifest, series: Manifest) -> str:
+    """Return what sets a step apart from the others of its series; empty if its name says it, as with users."""
+    if series.kind == "sweep":
+        return f"{step.entries_before or 0:,} keys"
+    if series.scenario == f"{series.of_scenario}-{SeriesKind.PAYLOAD}":
+        return size_words(step.payload_bytes or 0)
+    return "" if step.rate is None else f"{step.rate:,.0f}/s"
 
 
 def distinct(runs: Iterable[Manifest]) -> list[Manifest]:

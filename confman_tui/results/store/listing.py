@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 import msgspec
@@ -13,6 +13,7 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds, wrapped
+from confman_tui.results.store.families import folded_steps, step_value, steps_text
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_under_way
 from confman_tui.results.tables.drill_table import drill_table
@@ -23,6 +24,7 @@ from confman_tui.results.verdict import label_of
 from confman_tui.results.watch_words import pace_words
 from confman_tui.settings import Settings
 from confman_tui.settings.options.demo import timing_text
+from confman_tui.settings.setting import PROGRAM
 
 FIGURES: dict[str, tuple[str, Callable[[Any], str]]] = {
     "req/s": ("rps", rate),
@@ -52,11 +54,28 @@ def list_runs(store: RunStore, settings: Settings) -> str:
 
 
 def _listed(runs: Sequence[Manifest]) -> list[str]:
-    """Ids are never cut, since they are meant to be copied."""
-    lines = Table("", ("run", "label", "cluster", *FIGURES), list(map(_row, runs)), texts=3).lines(sys.maxsize)
-    return [
-        f"{line}  {one_line(state, 60)}" for line, state in zip(lines, ("verdict", *map(state_of, runs)), strict=True)
-    ]
+    """A row for each run, and one for a series with all its steps."""
+    folded = folded_steps(runs)
+    hidden = {step.id for steps in folded.values() for step in steps}
+    rows = [run for run in runs if run.id not in hidden]
+    notes = {run.id: f" ({steps_text(run, len(folded[run.id]))})" for run in rows if run.id in folded}
+    hint = [f"`{PROGRAM} runs show ID` lists the steps or trials of a row"] * bool(folded)
+    return [*_table_lines(rows, ("run", "label", "cluster"), map(_row, rows), notes), *hint]
+
+
+def _table_lines(
+    runs: Sequence[Manifest], texts: tuple[str, ...], rows: Iterable[tuple[str, ...]], notes: Mapping[str, str]
+) -> list[str]:
+    """Ids are never cut, since they are meant to be copied. ``notes``: what follows the verdict, by id."""
+    lines = Table("", (*texts, *FIGURES), list(rows), texts=len(texts)).lines(sys.maxsize)
+    verdicts = ("verdict", *(one_line(state_of(run), 60) + notes.get(run.id, "") for run in runs))
+    return [f"{line}  {verdict}" for line, verdict in zip(lines, verdicts, strict=True)]
+
+
+def steps_listed(series: Manifest, steps: Sequence[Manifest]) -> str:
+    """Return the saved steps of a series as a table with their ids."""
+    rows = ((one_line(one.id, 200), step_value(one, series), *_row(one)[3:]) for one in steps)
+    return "\n".join(_table_lines(steps, ("trial" if series.objective else "step", "at"), rows, {}))
 
 
 def _row(run: Manifest) -> tuple[str, ...]:

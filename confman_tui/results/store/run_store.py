@@ -7,6 +7,7 @@ import os
 import shutil
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -22,7 +23,7 @@ from confman_tui.results.files.summary import read_summary
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.store.early_results import take_in
-from confman_tui.results.store.families import Families, distinct
+from confman_tui.results.store.families import SERIES_KINDS, Families, distinct
 from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest, write_manifest
 from confman_tui.results.store.measured import judged
 from confman_tui.results.store.run_folder import RUNS
@@ -44,6 +45,10 @@ class StoredRun:
     def id(self) -> str:
         """The name of its folder."""
         return self.manifest.id
+
+    def beside(self, manifests: Iterable[Manifest]) -> tuple[StoredRun, ...]:
+        """Return the runs of these manifests, whose folders are next to this run's."""
+        return tuple(StoredRun(one, self.folder.parent / one.id) for one in manifests)
 
     def path(self, kind: str) -> Path:
         """The file of that kind, such as ``timeline.csv``, ``summary.json``, ``events.ndjson.gz``, ``drill.json``; for
@@ -85,7 +90,7 @@ class StoredRun:
         Raises:
             ResultsError: the file is damaged.
         """
-        if self.manifest.kind not in ("series", "sweep"):
+        if self.manifest.kind not in SERIES_KINDS:
             return None
         for kind in (ending[1:] for ending in ENDINGS):
             if (path := self.path_or_none(kind)) is not None:
@@ -176,17 +181,8 @@ class RunStore:
         if not self.output_dir.is_dir():
             what = "is a file; it must be a folder" if self.output_dir.exists() else "is not there"
             raise ResultsError(f"--output-dir: {self.output_dir} {what}")
-        problems, manifests, damaged = list(take_in(self.output_dir)), list[Manifest](), dict[str, str]()
-        for folder in _subfolders(self.folder):
-            names = _file_names(folder)  # none in a folder that another program is just creating or removing
-            if names and FILE_NAME not in names:
-                problems.append(f"{folder} holds no {FILE_NAME}, so the run is left out")
-            elif names != []:
-                try:
-                    manifests.append(read_judged(folder))
-                except ResultsError as error:
-                    if names is None or (folder / FILE_NAME).exists():
-                        damaged[folder.name] = str(error)
+        problems = list(take_in(self.output_dir))
+        manifests, damaged = _manifests_in(self.folder, problems)
         originals = {one.origin: one.id for one in distinct(manifests)}
         copies = [one.id for one in manifests if originals[one.origin] != one.id]
         problems += [f"{id} is a copy of another run, and is not compared beside it" for id in copies]
@@ -194,15 +190,15 @@ class RunStore:
         return manifests
 
     def find(self, text: str) -> StoredRun:
-        """The run with this id, which may be shortened as long as it is unique; ``latest`` is the newest run.
+        """The run with this id or in this directory; ``latest`` is the newest run, or the series whose step that is.
 
-        An id may be shortened to its beginning or to any other part.
+        An id may be shortened to its beginning or to any other part, as long as that is unique.
 
         Raises:
             UsageError: no run or several match; names them.
             ResultsError: the folder can't be read.
         """
-        return self._find_among(self.runs(), text)
+        return _in_directory(text) or self._find_among(self.runs(), text)
 
     def _find_among(self, runs: Sequence[Manifest], text: str) -> StoredRun:
         if not runs:
@@ -210,7 +206,7 @@ class RunStore:
                 f"no runs are saved in {self.output_dir}; a run with --headless or in the TUI creates some"
             )
         if text == LATEST:
-            return self._stored(runs[0])
+            return self._stored(next((one for one in runs if one.id == runs[0].parent), runs[0]))
         for fits in (str.__eq__, str.startswith, str.__contains__):
             found = [one for one in runs if text and fits(one.id, text)]
             if len(found) == 1:
@@ -232,11 +228,13 @@ class RunStore:
 
     def together(self, run: StoredRun) -> tuple[StoredRun, ...]:
         """The run and its repeats (``--repeat``), in order."""
-        return tuple(map(self._stored, Families(self.runs()).together(run.manifest)))
+        return run.beside(families_in(run.folder.parent).together(run.manifest)) if run.manifest.group else (run,)
 
     def steps(self, run: StoredRun) -> tuple[StoredRun, ...]:
         """The steps of a series or sweep, in order; empty for other runs."""
-        return tuple(map(self._stored, Families(self.runs()).steps(run.manifest)))
+        return (
+            run.beside(families_in(run.folder.parent).steps(run.manifest)) if run.manifest.kind in SERIES_KINDS else ()
+        )
 
     def label(self, id: str, text: str) -> None:
         """Set the run's label; an empty text removes it.
@@ -255,10 +253,7 @@ class RunStore:
             UsageError: an id fits none or several, or the run is under way; nothing is removed then.
             ResultsError:  a run can't be removed; the following ones stay.
         """
-        chosen = self.chosen(ids)
-        for run in chosen:
-            _remove(run.folder)
-        return tuple(run.id for run in chosen)
+        return remove_runs(self.chosen(ids))
 
     def chosen(self, ids: Iterable[str]) -> tuple[StoredRun, ...]:
         """The runs of these ids that may be removed, each once, with the steps of a series.
@@ -267,14 +262,16 @@ class RunStore:
             UsageError: an id fits none or several, or the run is under way.
         """
         found: dict[str, StoredRun] = {}
-        runs = self.runs()
-        families = Families(runs)
+        runs = cache(self.runs)
         for text in ids:
-            run = self._find_among(runs, text)
-            for one in (run, *map(self._stored, families.steps(run.manifest))):
+            run = _in_directory(text) or self._find_among(runs(), text)
+            # a directory elsewhere may hold the user's own files
+            if run.folder.parent.name != RUNS and run.folder.parent != Path(os.path.realpath(self.folder)):
+                raise UsageError(f"{run.folder} is not removed: only runs in a directory called {RUNS} are")
+            for one in (run, *self.steps(run)):
                 if is_under_way(one.manifest):
                     raise UsageError(f"{one.id} is in progress: stop it first")
-                found[one.id] = one
+                found[os.path.realpath(one.folder)] = one
         return tuple(found.values())
 
     def beyond(self, keep: int) -> tuple[Manifest, ...]:
@@ -292,10 +289,42 @@ class RunStore:
         Raises:
             ResultsError:  a run can't be removed; the following ones stay.
         """
-        gone = [one.id for one in self.beyond(keep)]
-        for id in gone:
-            _remove(self.folder / id)
-        return tuple(gone)
+        return remove_runs([self._stored(one) for one in self.beyond(keep)])
+
+
+def _in_directory(text: str) -> StoredRun | None:
+    """Return the run in this directory, or None if the text may be an id; raises UsageError for any other path."""
+    # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
+    if text and os.path.lexists(Path(text, FILE_NAME)):
+        folder = Path(os.path.realpath(text))
+        return StoredRun(read_judged(folder), folder)
+    if os.sep in text or text in (os.curdir, os.pardir):
+        why = f"holds no {FILE_NAME}" if os.path.isdir(text) else "is not a directory"  # noqa: PTH112
+        raise UsageError(f"'{one_line(text, 200)}' {why}; a run is an ID, {LATEST}, or a directory such as runs/ID")
+    return None
+
+
+def families_in(folder: Path) -> Families:
+    """Return the repeats and series among the runs in this folder; none if it can't be listed."""
+    with contextlib.suppress(ResultsError):
+        return Families(_manifests_in(folder, [])[0])
+    return Families(())
+
+
+def _manifests_in(parent: Path, problems: list[str]) -> tuple[list[Manifest], dict[str, str]]:
+    """Return the readable manifests, and the errors of the others by id. Adds to ``problems`` for missing ones."""
+    manifests, damaged = list[Manifest](), dict[str, str]()
+    for folder in _subfolders(parent):
+        names = _file_names(folder)  # none in a folder that another program is just creating or removing
+        if names and FILE_NAME not in names:
+            problems.append(f"{folder} holds no {FILE_NAME}, so the run is left out")
+        elif names != []:
+            try:
+                manifests.append(read_judged(folder))
+            except ResultsError as error:
+                if names is None or (folder / FILE_NAME).exists():
+                    damaged[folder.name] = str(error)
+    return manifests, damaged
 
 
 def _subfolders(folder: Path) -> list[Path]:
@@ -320,6 +349,13 @@ def _file_names(folder: Path) -> list[str] | None:
 
 def _age(one: Manifest) -> tuple[float, str]:
     return one.started, one.id
+
+
+def remove_runs(runs: Sequence[StoredRun]) -> tuple[str, ...]:
+    """Delete the folders of these runs and return their ids; raises ResultsError at the first that stays."""
+    for run in runs:
+        _remove(run.folder)
+    return tuple(run.id for run in runs)
 
 
 def _remove(folder: Path) -> None:

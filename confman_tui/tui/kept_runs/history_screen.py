@@ -20,7 +20,7 @@ from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.kept_runs import keys, reading
 from confman_tui.tui.kept_runs.asks import LabelDialog, removal
 from confman_tui.tui.kept_runs.comparison import ComparisonDialog
-from confman_tui.tui.kept_runs.listing import COLUMNS, Order, RunRow, about, found
+from confman_tui.tui.kept_runs.listing import COLUMNS, Order, RunRow, about, found, with_steps_folded
 from confman_tui.tui.kept_runs.opened import Doing, dialog_for
 from confman_tui.tui.kept_runs.run_table import RunTable
 from confman_tui.tui.on_thread import on_thread
@@ -61,6 +61,8 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._host = host
         self._rows: tuple[RunRow, ...] = ()
         self._marked: list[str] = []
+        self._opened: set[str] = set()
+        """Ids of the series whose steps are shown."""
         self._order = Order()
         self._filter = ""
         self._reported: tuple[str, ...] = ()
@@ -125,10 +127,9 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     # -- showing --------------------------------------------------------------------------------------------------
 
-    def _show(self, *, however_far: bool = False) -> None:
-        cursor = self.table.at_cursor
-        shown = self._order.sorted(found(self._rows, self._filter))
-        keep = cursor.id if cursor is not None else None
+    def _show(self, *, however_far: bool = False, cursor: str | None = None) -> None:
+        shown = with_steps_folded(self._order.sorted(found(self._rows, self._filter)), self._opened)
+        keep = cursor or (row.id if (row := self.table.at_cursor) is not None else None)
         self.table.show(shown, tuple(self._marked), self._order, keep, however_far=however_far)
         empty = self.query_one("#runs-empty", Static)
         empty.display = not shown
@@ -148,7 +149,9 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         return f"no saved runs in {clean(str(self._store.output_dir), 200)} yet"
 
     def _frame(self) -> None:
-        box, whole, seen = self.query_one("#runs-box"), len(self._rows), len(self.table.shown)
+        box, whole, seen = self.query_one("#runs-box"), len(self._rows), len(found(self._rows, self._filter))
+        if whole == seen:
+            whole = seen = sum(row.series is None for row in self.table.shown)
         count = f"{whole:,}" if whole == seen else f"{seen:,} of {whole:,}"
         marked = f" · {len(self._marked)} marked" if self._marked else ""
         box.border_title = Content(f"runs · {count}{marked}")
@@ -160,7 +163,9 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def _show_keys(self) -> None:
         if self.is_attached:
-            self.query_one("#runs-keys", KeyBar).show(keys.hints(bool(self._filter)))
+            self.query_one("#runs-keys", KeyBar).show(
+                keys.hints(bool(self._filter), any(row.steps for row in self.table.shown))
+            )
 
     def on_data_table_row_highlighted(self, event: DataTable.RowHighlighted) -> None:
         """Show more about the row in the line below the table."""
@@ -207,6 +212,16 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             self.app.push_screen(dialog_for(run, self._renderer, doing))
 
         self._do(work(), "open")
+
+    def action_steps(self, show: bool | None = None) -> None:
+        """Show or hide the steps of the series under the cursor; None: the opposite of now."""
+        row = self.table.at_cursor
+        if row is None or not (row.steps or row.series):
+            return
+        series = row.series.id if row.series else row.id
+        is_open = series not in self._opened if show is None else show
+        self._opened = self._opened | {series} if is_open else self._opened - {series}
+        self._show(however_far=True, cursor=row.id if is_open else series)
 
     def action_check(self) -> None:
         """Check the run under the cursor again."""

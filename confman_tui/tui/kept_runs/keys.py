@@ -12,6 +12,7 @@ _SECTION = "Run history"
 RUNS = KeyTable(
     (
         Action("open", "enter", "open", "The run's details and graphs", _SECTION, 0),
+        Action("steps", "right", "steps", "Show the steps of a series or capacity search; ← hides them", _SECTION, 1),
         Action("mark", "space", "mark", "Mark or unmark the run", _SECTION, 2),
         Action("compare", "c", "compare", "The two marked runs side by side", _SECTION, 1),
         Action("replay", "p", "replay", "Replay the run under the cursor", _SECTION, 3),
@@ -30,11 +31,13 @@ RUNS = KeyTable(
 
 
 def bindings() -> list[Binding]:
-    """The screen's bindings. `enter` belongs to the table."""
-    return [Binding(one.key, one.command, one.label, show=False) for one in RUNS.actions if one.id != "open"]
+    """The screen's bindings. `enter` and the arrows belong to the table."""
+    return [
+        Binding(one.key, one.command, one.label, show=False) for one in RUNS.actions if one.id not in ("open", "steps")
+    ]
 
 
-def hints(filtered: bool) -> tuple[KeyHint, ...]:
+def hints(filtered: bool, has_series: bool = False) -> tuple[KeyHint, ...]:
     """The text of the key bar."""
     return tuple(
         KeyHint(
@@ -45,4 +48,5 @@ def hints(filtered: bool) -> tuple[KeyHint, ...]:
             one.help,
         )
         for one in RUNS.actions
+        if has_series or one.id != "steps"
     )

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass, replace
 from datetime import datetime
 from enum import StrEnum
 
 from rich.cells import cell_len
 
+from confman_tui.results.store.families import folded_steps, step_value, steps_text
 from confman_tui.results.store.listing import FIGURES
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.verdict import label_of
@@ -50,6 +51,11 @@ class RunRow:
     """Why it can't be read, one sentence."""
     under_way: bool = False
     """Whether the program that writes it is still running."""
+    steps: int = 0
+    """How many steps the row of a series opens into."""
+    is_open: bool = False
+    series: Manifest | None = None
+    """The opened series below which this step is shown."""
 
     @property
     def started(self) -> float:
@@ -139,8 +145,15 @@ def _cluster(row: RunRow, width: int) -> str:
 def _name(row: RunRow, width: int) -> str:
     if row.manifest is None:
         return fit(clean(row.id, 80), width)
-    indent = "· " if row.manifest.parent else ""
-    return fit(indent + clean(row.manifest.scenario or row.manifest.kind, 60), width)
+    name = clean(row.manifest.scenario or row.manifest.kind, 60)
+    if row.steps:
+        count = f" ({row.steps})"
+        return fit(f"{'▾' if row.is_open else '▸'} {name}", width - len(count)) + count
+    if row.series is not None and row.series.kind != "sweep":
+        name = step_value(row.manifest, row.series) or name
+    elif row.series is not None:
+        name += f" {step_value(row.manifest, row.series)}"
+    return fit("· " * bool(row.manifest.parent) + name, width)
 
 
 def _figure(title: str, width: int, rank: int) -> Column:
@@ -161,7 +174,7 @@ MARK_WIDTH = 3
 COLUMNS: tuple[Column, ...] = (
     Column("when", 19, 0, _when, lambda row: row.started, left=True),
     Column("label", 18, 8, _label, lambda row: _label(row, 200).casefold(), left=True, up=True),
-    Column("scenario", 18, 1, _name, lambda row: _name(row, 80), left=True, up=True),
+    Column("scenario", 26, 1, _name, lambda row: _name(replace(row, steps=0), 80), left=True, up=True),
     Column("cluster", 15, 9, _cluster, lambda row: _cluster(row, 200), left=True, up=True),
     *(_figure("req/s", 7, 1), _figure("p99 ms", 7, 2), _figure("failed", 7, 4)),
     *(_figure("elections", 9, 7), _figure("downtime", 9, 6), _figure("lost", 5, 3)),
@@ -241,6 +254,18 @@ def found(rows: Sequence[RunRow], text: str) -> list[RunRow]:
     return [row for row in rows if all(word in _searched(row) for word in words)] if words else list(rows)
 
 
+def with_steps_folded(rows: Sequence[RunRow], opened: Collection[str]) -> list[RunRow]:
+    """Return the rows with one for each series, followed by its steps in order if its id is in ``opened``."""
+    by_id, folded = {row.id: row for row in rows}, folded_steps(row.manifest for row in rows if row.manifest)
+    hidden = {step.id for steps in folded.values() for step in steps}
+    shown = []
+    for row in (row for row in rows if row.id not in hidden):
+        steps = folded.get(row.id, [])
+        shown.append(replace(row, steps=len(steps), is_open=row.id in opened) if steps else row)
+        shown += [replace(by_id[step.id], series=row.manifest) for step in steps if row.id in opened]
+    return shown
+
+
 def _searched(row: RunRow) -> str:
     run = row.manifest
     texts = [row.id, row.verdict, row.damage]
@@ -255,7 +280,7 @@ def about(row: RunRow) -> str:
     run = row.manifest
     if run is None:
         return clean(row.damage or f"{row.id} can't be read", 400)
-    said = [run.label, run.cluster.name]
+    said = [steps_text(run, row.steps) if row.steps else "", run.label, run.cluster.name]
     figures = run.figures
     if figures.elections:
         said.append("1 election" if figures.elections == 1 else f"{figures.elections} elections")

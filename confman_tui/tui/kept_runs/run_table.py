@@ -33,6 +33,8 @@ class RunTable(DataTable[Text]):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("home", "scroll_top", "First", show=False),
         Binding("end", "last", "Last", show=False),
+        Binding("right", "screen.steps(True)", "Show steps", show=False),
+        Binding("left", "screen.steps(False)", "Hide steps", show=False),
     ]
 
     @dataclass

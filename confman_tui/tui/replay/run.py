@@ -26,7 +26,9 @@ def the_run(settings: Settings) -> StoredRun:
     """
     if len(settings.words) != 1:
         few = "names no run" if not settings.words else f"takes one run, not {len(settings.words)}"
-        raise UsageError(f"{settings.command} {few}: give it the id of one, or latest; `confman-tui runs` lists them")
+        raise UsageError(
+            f"{settings.command} {few}: give it an ID, latest or a directory; `confman-tui runs` lists them"
+        )
     return RunStore(settings.output_dir).find(settings.words[0])
 
 
