@@ -320,6 +320,8 @@ class ScenarioResult:
     workload: str = ""
     """`Workload.description` of its workload file or preset."""
     routing: Routing = Routing.HEALTHY
+    is_trial: bool = False
+    """Whether it is a trial of a capacity search."""
 
     @property
     def stall(self) -> ClientStall | None:

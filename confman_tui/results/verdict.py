@@ -44,6 +44,8 @@ class State(StrEnum):
     """Nothing failed, but its figures say less: it was stopped early, or the generator was the limit."""
     NOT_JUDGED = "not judged"
     """It was cut off, or its writes could not be read back."""
+    OVER_LIMIT = "over the limit"
+    """A trial of a capacity search whose rate was too high. The search is meant to find such a rate."""
 
 
 BOUND = "generator-bound"
@@ -51,6 +53,9 @@ BOUND = "generator-bound"
 THRESHOLD_FAILED = "threshold broken"
 NO_SUCCESS = "no request succeeded"
 STOPPED_EARLY = "stopped early"
+STOPPED_IN_WARMUP = "stopped in warm-up"
+OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
+"""The exit codes that too high a rate causes."""
 NO_ROUND = "no round checked"
 _SAVED_WORDS = {
     "no round could be judged": NO_ROUND,
@@ -85,11 +90,13 @@ class Verdict:
 
     reasons: tuple[ExitReason, ...] = ()
     """The one with the most weight first. Those with exit code 0 only mark the run."""
+    is_trial: bool = False
+    """Whether it is about a trial of a capacity search."""
 
     @property
     def exit_code(self) -> int:
         """The exit code that follows, by itself."""
-        return exit_code_of(self.reasons)
+        return exit_code_of(one for one in self.reasons if not (self.is_trial and one.code in OVERLOAD_CODES))
 
     @property
     def state(self) -> State:
@@ -97,7 +104,7 @@ class Verdict:
         if not self.reasons:
             return State.PASSED
         if self.exit_code == EXIT_OK:
-            return State.MARKED
+            return State.OVER_LIMIT if self.reasons[0].code else State.MARKED
         return State.NOT_JUDGED if self.exit_code in (EXIT_UNJUDGED, EXIT_INTERRUPTED) else State.FAILED
 
     @property
@@ -126,7 +133,7 @@ def verdict_of(ended: ScenarioResult | DrillEnded | Series) -> Verdict:
     """The verdict on a run with all its repeats, on a drill with its load, or on a series with its steps."""
     match ended:
         case ScenarioResult():
-            return in_order(_of_run(ended))
+            return Verdict(in_order(_of_run(ended)).reasons, ended.is_trial)
         case DrillEnded():
             return in_order(ended.reasons)
         case Series():
@@ -146,17 +153,23 @@ def _of_run(result: ScenarioResult) -> Iterator[ExitReason]:
     if outcome.invalid:
         yield ExitReason(EXIT_WORKERS, f"the results are invalid: {outcome.invalid}", "figures invalid")
     runs = runs_of(result)
-    if fruitless := sum(run.requests == run.failures for run in runs):
+    unmeasured = sum(run.stopped_early and not run.requests for run in runs) * (not result.aborted)
+    if unmeasured == len(runs) or (
+        unmeasured and any(one.state is ThresholdState.UNKNOWN for one in result.thresholds)
+    ):
+        word = STOPPED_IN_WARMUP if result.warmup_s else STOPPED_EARLY
+        yield ExitReason(EXIT_UNJUDGED, f"{word}, before any request was measured", word)
+    if fruitless := sum(run.requests == run.failures for run in runs) - unmeasured:
         text = NO_SUCCESS + f" in {fruitless} of {len(runs)} runs" * (fruitless < len(runs))
         yield ExitReason(EXIT_NO_SUCCESS, text, text)
     for threshold in result.thresholds:
-        if threshold.failed:
+        if threshold.failed and not (unmeasured and threshold.state is ThresholdState.UNKNOWN):
             word = "threshold unknown" if threshold.state is ThresholdState.UNKNOWN else THRESHOLD_FAILED
             yield ExitReason(EXIT_THRESHOLD, failure_words(threshold), word)
     if (bound := result.generator_bound) is not None:
         code = EXIT_GENERATOR_BOUND if result.strict else EXIT_OK
         yield ExitReason(code, f"the generator was the limit: {bound.reason}", BOUND)
-    if outcome.stopped_early and not result.aborted and not result.troubles:
+    if outcome.stopped_early and not result.aborted and not result.troubles and unmeasured < len(runs):
         yield ExitReason(EXIT_OK, f"stopped early, after {result.duration_s:.1f} s", STOPPED_EARLY)
 
 
@@ -167,7 +180,7 @@ def of_writes(verification: Verification) -> Iterator[ExitReason]:
 
 def of_trial(result: ScenarioResult) -> list[ExitReason]:
     """What a capacity search takes from the verdict on a trial. Overloading the cluster is its purpose."""
-    expected = [EXIT_OK, EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND]
+    expected = [EXIT_OK, *OVERLOAD_CODES]
     expected += [EXIT_UNJUDGED] * (result.outcome.requests == result.outcome.failures)
     return [reason for reason in verdict_of(result).reasons if reason.code not in expected]
 

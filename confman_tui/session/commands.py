@@ -62,8 +62,13 @@ class SessionCommands(Protocol):
     def set_routing(self, routing: str | None, keepalive_s: float) -> None:
         """Set ``--routing`` and ``--keepalive`` for the next runs."""
 
-    def find_capacity(self, scenario: str, thresholds: Sequence[str], step_s: float) -> None:
-        """Search for the highest rate of a scenario that meets the thresholds, in trials of ``step_s`` seconds."""
+    def find_capacity(
+        self, scenario: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
+    ) -> None:
+        """Search for the highest rate of a scenario that meets the thresholds, in trials of ``step_s`` seconds.
+
+        ``max_rate``: the highest rate to try, per second; None: that of ``--max-rate``.
+        """
 
     def put_back(self) -> None:
         """Restore the seeded state by removing what runs have written."""

@@ -11,6 +11,7 @@ import asyncio
 import contextlib
 import threading
 from collections.abc import Callable, Coroutine, Sequence
+from functools import partial
 from typing import Any
 
 from confman_tui.cluster.elections import FaultKind
@@ -150,10 +151,12 @@ class SessionThread:
 
         self._post(Activities.begin, Activity("the sweep", work))
 
-    def find_capacity(self, scenario: str, thresholds: Sequence[str], step_s: float) -> None:
+    def find_capacity(
+        self, scenario: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
+    ) -> None:
         """See `SessionCommands.find_capacity`."""
-        search = Activity("the capacity search", lambda session: run_capacity(session, scenario, thresholds, step_s))
-        self._post(Activities.begin, search)
+        search = partial(run_capacity, name=scenario, thresholds=thresholds, step_s=step_s, max_rate=max_rate)
+        self._post(Activities.begin, Activity("the capacity search", search))
 
     def put_back(self) -> None:
         """See `SessionCommands.put_back`."""

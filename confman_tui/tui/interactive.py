@@ -56,6 +56,7 @@ def run_interactive(resolved: Resolved, make_demo: MakeDemo) -> int:
             workload=settings.workload_scenario,
             locustfiles=settings.locustfile_scenarios,
             thresholds=settings.thresholds,
+            max_rate=settings.max_rate,
             trial_s=settings.step_s if resolved.origins["step"].rank else TRIAL_S,
             sweep_sizes=settings.entries,
             watches=settings.command == WATCH,

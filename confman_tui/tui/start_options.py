@@ -37,6 +37,7 @@ class UiOptions:
     """What ``--workload`` describes."""
     locustfiles: tuple[Scenario, ...] = ()
     thresholds: tuple[str, ...] = ()
+    max_rate: float | None = None
     trial_s: float = TRIAL_S
     """What the dialog of a capacity search suggests."""
     watches: bool = False

@@ -6,17 +6,17 @@ from confman_tui.results.headline import TONES, headline, headline_metrics, open
 from confman_tui.results.headline_metric import Topic
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.tables.model import Tone
-from confman_tui.results.verdict import STOPPED_EARLY, State, Verdict, verdict_of
+from confman_tui.results.verdict import STOPPED_EARLY, STOPPED_IN_WARMUP, State, Verdict, verdict_of
 from confman_tui.tui.colours import Look
 from confman_tui.tui.text import Part, clean
 
 STOPPED = "■"
-_MARKS = {State.PASSED: "✓", State.FAILED: "✗", State.MARKED: "▲", State.NOT_JUDGED: "▲"}
+_MARKS = {State.PASSED: "✓", State.FAILED: "✗", State.MARKED: "▲", State.NOT_JUDGED: "▲", State.OVER_LIMIT: "↑"}
 
 
 def mark(verdict: Verdict) -> str:
     """``✓`` passed, ``✗`` failed, ``▲`` its figures say less, ``■`` stopped early."""
-    return STOPPED if verdict.why == STOPPED_EARLY else _MARKS[verdict.state]
+    return STOPPED if verdict.why in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _MARKS[verdict.state]
 
 
 def style(verdict: Verdict, look: Look) -> str:

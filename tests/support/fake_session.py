@@ -74,8 +74,10 @@ class FakeSession:
     def set_routing(self, routing: str | None, keepalive_s: float) -> None:
         self.calls.append(("set_routing", routing, keepalive_s))
 
-    def find_capacity(self, scenario: str, thresholds: Sequence[str], step_s: float) -> None:
-        self.calls.append(("find_capacity", scenario, tuple(thresholds), step_s))
+    def find_capacity(
+        self, scenario: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
+    ) -> None:
+        self.calls.append(("find_capacity", scenario, tuple(thresholds), step_s, max_rate))
 
     def put_back(self) -> None:
         self.calls.append(("put_back",))

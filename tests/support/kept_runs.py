@@ -11,7 +11,10 @@ import msgspec
 from confman_tui.results.files.summary import save_result
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.store.manifest import Cluster, Figures, Machine, Manifest, Watch
+from confman_tui.results.store.measured import figures_of
 from confman_tui.results.store.run_folder import RunFolder, id_for
+from confman_tui.results.thresholds.evaluation import judged
+from confman_tui.results.thresholds.grammar import parse
 from tests.support import result_samples
 
 MACHINE = Machine(cores=2, model="EPYC", memory_bytes=8 * 1024**3, kernel="Linux 6.1", python="3.12.1")
@@ -53,3 +56,16 @@ def kept(output_dir: Path, number: int = 0, result: ScenarioResult | None = None
         own = replace(result, run_id=folder.id)
         save_result(own, result_samples.settings_for(output_dir), result_samples.CLUSTER, folder.path)
     return folder
+
+
+def kept_search(output_dir: Path) -> tuple[RunFolder, list[RunFolder]]:
+    """A capacity search and its trials as 0.3.0 saved them: 100/s passed, and 200/s "failed"."""
+    passed = Figures(state="passed", exit_code=0)
+    search = kept(output_dir, kind="series", scenario="write-10u-capacity", objective="p99 < 50 ms", figures=passed)
+    trials = []
+    for number in (1, 2):
+        thresholds = (judged(parse("write.p(99)<50ms"), number * 40_000.0),)
+        result = result_samples.result(rate=100.0 * number, elections=(), thresholds=thresholds)
+        fields = {"kind": "step", "parent": search.id, "rate": result.rate, "figures": figures_of(result)}
+        trials.append(kept(output_dir, number, result, **fields))
+    return search, trials

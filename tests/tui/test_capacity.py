@@ -41,8 +41,13 @@ async def test_z_starts_a_search_whose_curve_grows(tmp_path):
         await board.press("enter")
         assert "write-10u has no results for read" in board.text()
         field.value = "write.p(99)<50ms"
+        limit = board.app.screen.query_one("#max-rate", Input)
+        limit.value = "fast"
         await board.press("enter")
-        assert board.asked("find_capacity") == [("find_capacity", "write-10u", ("write.p(99)<50ms",), 10.0)]
+        assert "▲ max-rate" in board.text()
+        limit.value = "400"
+        await board.press("enter")
+        assert board.asked("find_capacity") == [("find_capacity", "write-10u", ("write.p(99)<50ms",), 10.0, 400.0)]
 
         running = PhaseChanged(Phase.RUNNING, result_samples.START)
         await board.emit(SeriesStepEnded(search([], 100)), running)

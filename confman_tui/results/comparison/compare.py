@@ -91,7 +91,8 @@ def _failures(side: str, runs: Sequence[StoredRun]) -> list[str]:
 def _check(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
     if not old or not new:
         raise UsageError("a comparison needs a run on each side")
-    if twice := {run.id for run in old} & {run.id for run in new}:
+    earlier = {(run.id, run.manifest.origin) for run in old}  # directories of different runs may have one name
+    if twice := [run.id for run in new if (run.id, run.manifest.origin) in earlier]:
         raise UsageError(f"{min(twice)} is on both sides; a run can't be compared with itself")
     for run in (*old, *new):
         if run.manifest.kind in ("series", "sweep") and not run.manifest.objective:

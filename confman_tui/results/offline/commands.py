@@ -88,7 +88,7 @@ def export_history(settings: Settings) -> tuple[str, int]:
         raise UsageError("export takes one saved run: an ID, latest or a directory")
     run = RunStore(settings.output_dir).find(settings.words[0])
     if run.manifest.kind in SERIES_KINDS:
-        raise UsageError(f"{run.id} has a history for each step: name one that `confman-tui runs show` lists for it")
+        raise UsageError(f"{run.id} has no history of its own: name a step that `confman-tui runs show` lists for it")
     saved = read_history(run.folder)
     # a register with some of its writes missing would not be linearizable
     operations = [one for one in _as_registers(saved.history.log) if one.namespace not in saved.truncated]

@@ -20,7 +20,7 @@ from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.series_table import series_table
-from confman_tui.results.verdict import label_of
+from confman_tui.results.verdict import State, label_of
 from confman_tui.results.watch_words import pace_words
 from confman_tui.settings import Settings
 from confman_tui.settings.options.demo import timing_text
@@ -86,6 +86,8 @@ def _row(run: Manifest) -> tuple[str, ...]:
 def state_of(run: Manifest) -> str:
     """Its state with the first reason, or why it has none: ``passed``, ``failed: writes lost``, ``in progress``."""
     figures = run.figures
+    if figures.state == State.OVER_LIMIT:
+        return figures.state
     if run.complete:
         return ": ".join(map(label_of, [figures.state, *figures.reasons[:1]])) or label_of(figures.verdict) or "-"
     return "in progress" if is_under_way(run) else "aborted"

@@ -6,14 +6,14 @@ import contextlib
 import os
 import shutil
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.core.processes import started_at
 from confman_tui.results.files.drill_files import read_drill
 from confman_tui.results.files.formats import DAMAGE, read_json
@@ -27,6 +27,7 @@ from confman_tui.results.store.families import SERIES_KINDS, Families, distinct
 from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest, write_manifest
 from confman_tui.results.store.measured import judged
 from confman_tui.results.store.run_folder import RUNS
+from confman_tui.results.verdict import OVERLOAD_CODES, State
 
 LATEST = "latest"
 """The name of the newest run."""
@@ -73,7 +74,8 @@ class StoredRun:
             ResultsError: the file is damaged.
         """
         path = self.path_or_none("summary.json")
-        return None if path is None else read_summary(path)[0]
+        is_trial = self.manifest.figures.state == State.OVER_LIMIT
+        return None if path is None else replace(read_summary(path)[0], is_trial=is_trial)
 
     def drill(self) -> DrillEnded | None:
         """Its rounds and verdict; None if it is not a drill or incomplete.
@@ -121,13 +123,19 @@ class StoredRun:
 
 def read_judged(folder: Path) -> Manifest:
     """The manifest of the run in this folder. If an early version wrote it, without a state, the verdict follows from
-    the run's result.
+    the run's result. Releases up to 0.3.0 saved a trial over the limit and a run stopped in its warm-up as failed.
 
     Raises:
         ResultsError: it can't be read.
     """
     manifest = read_manifest(folder)
-    if manifest.figures.state or not manifest.complete:
+    figures = manifest.figures
+    overloaded = figures.state == State.FAILED and figures.exit_code in OVERLOAD_CODES
+    unmeasured = overloaded and manifest.stopped_early and figures.requests == 0
+    if overloaded and not unmeasured and _is_trial(manifest, folder):
+        figures = msgspec.structs.replace(figures, state=State.OVER_LIMIT.value, exit_code=EXIT_OK)
+        return msgspec.structs.replace(manifest, figures=figures)
+    if (figures.state and not unmeasured) or not manifest.complete:
         return manifest
     run = StoredRun(manifest, folder)
     try:
@@ -137,6 +145,12 @@ def read_judged(folder: Path) -> Manifest:
     if ended is None:
         return manifest
     return msgspec.structs.replace(manifest, figures=msgspec.structs.replace(manifest.figures, **judged(ended)))
+
+
+def _is_trial(step: Manifest, folder: Path) -> bool:
+    with contextlib.suppress(ResultsError, ValueError):
+        return bool(step.parent and read_manifest(folder.with_name(step.parent)).objective)
+    return False
 
 
 @dataclass(slots=True)

@@ -43,8 +43,12 @@ IN_FLIGHT_S = 0.25
 DRAIN_REQUESTS, DRAIN_INTERVAL_S = 3, 0.05
 
 
-async def run_capacity(session: Session, name: str, thresholds: Sequence[str], step_s: float) -> None:
+async def run_capacity(
+    session: Session, name: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
+) -> None:
     """Search for the highest rate of a scenario that meets the thresholds, ``--repeat`` times.
+
+    ``max_rate`` replaces ``--max-rate``.
 
     Raises:
         UsageError: not even the first trial is possible here.
@@ -53,7 +57,7 @@ async def run_capacity(session: Session, name: str, thresholds: Sequence[str], s
     refuse_writes(session.settings.read_only, (name,))
     scenario = session.settings.scenario(name)
     asked = asked_of(replace(session.settings, thresholds=tuple(thresholds)))
-    search = _Search(session, scenario, Objective.of(asked, scenario, step_s), step_s)
+    search = _Search(session, scenario, Objective.of(asked, scenario, step_s), step_s, max_rate)
     session.begin_activity()
     await search.prepare()
     for number in range(1, session.settings.repeat + 1):
@@ -65,12 +69,14 @@ async def run_capacity(session: Session, name: str, thresholds: Sequence[str], s
 
 
 class _Search:
-    def __init__(self, session: Session, scenario: Scenario, objective: Objective, step_s: float) -> None:
+    def __init__(
+        self, session: Session, scenario: Scenario, objective: Objective, step_s: float, max_rate: float | None
+    ) -> None:
         self._session = session
         self._scenario = scenario
         self._objective = objective
         self._step_s = step_s
-        self._max_rate = int(session.settings.max_rate or MAX_RATE)
+        self._max_rate = int(max_rate or session.settings.max_rate or MAX_RATE)
         self._start = min(ceil(session.settings.rate or START_RATE), self._max_rate)
         self._untouched_bytes = 0.0
         """The part of the quota that is left to others."""

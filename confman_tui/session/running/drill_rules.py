@@ -119,7 +119,7 @@ def drill_verdict(
         parts.append(limit.summary)
     parts += [reason.text for reason in reasons]
     if unchecked == len(rounds):
-        reasons.append(ExitReason(EXIT_NO_SUCCESS, "no round could be checked", NO_ROUND))
+        reasons.append(ExitReason(EXIT_UNJUDGED if stopped else EXIT_NO_SUCCESS, "no round could be checked", NO_ROUND))
     elif unchecked and not stopped:
         text = f"{unchecked} of {len(rounds)} rounds could not be checked"
         reasons.append(ExitReason(EXIT_OK, text, "rounds not checked"))

@@ -158,7 +158,7 @@ async def run_scenario(session: Session, scenario: Scenario, step: Step | None =
         done = run.save(whole if kept is None else kept.compared(whole), latest if number > 1 else None)
         if step is None:
             session.keep_result(done)
-        session.emit(ScenarioEnded(done, trial=step is not None and bool(step.objective)))
+        session.emit(ScenarioEnded(done, trial=done.is_trial))
         if done.aborted:
             break
     return done
@@ -229,6 +229,7 @@ async def new_run(session: Session, plan: RunPlan, step: Step | None = None, sch
         thresholds=step.objective if step is not None and step.objective else thresholds,
         schedule=schedule,
         space=space,
+        is_trial=step is not None and bool(step.objective),
     )
 
 

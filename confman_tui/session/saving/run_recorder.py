@@ -101,6 +101,7 @@ class ScenarioRun:
         thresholds: Sequence[Threshold] = (),
         schedule: Schedule = (),
         space: Space | None = None,
+        is_trial: bool = False,
     ) -> None:
         """
         Args:
@@ -115,13 +116,14 @@ class ScenarioRun:
             thresholds: the run's thresholds.
             schedule: the run's fault schedule.
             space: what was left of the cluster's quota before it.
+            is_trial: whether it is a trial of a capacity search.
         """
         self.plan = plan
         self.entries_before = entries_before
         self.account = Account()
         self.findings: list[Finding] = []
         self.availability = ReadAvailability(cluster.monitor.view.readable, plan.request_timeout_s)
-        self.is_step = bool(stem)
+        self.is_step, self._is_trial = bool(stem), is_trial
         # the number of users of an open loop follows from its rate, so it is not part of the name
         named = bool(stem) or plan.rate is not None
         self.name = plan.scenario if named else ran_as(plan.scenario, plan.users)
@@ -364,6 +366,7 @@ class ScenarioRun:
             protocol=self.plan.access.protocol,
             remarks=self._cluster.system.facts.remarks_on(written_bytes, self.plan.access.protocol),
             strict=self.settings.strict,
+            is_trial=self._is_trial,
             strict_reads=self.settings.check_reads == "strict",
             troubles=(INTERRUPTED,) if interrupted and outcome.stopped_early else (),
         )

@@ -74,7 +74,7 @@ class RunActions(BaseApp):
         distinct = [one for one in (*CATALOGUE, *scenarios.PRESETS) if one.users > 1 and one.name != "write-stress-10u"]
         offered = distinct if own is None else [*(one for one in distinct if one.name != own.name), own]
         first = CapacityChoice(own.name if own else CAPACITY_SCENARIO, options.thresholds, options.trial_s)
-        self.push_screen(CapacityDialog(offered, self._last_search or first), on_chosen)
+        self.push_screen(CapacityDialog(offered, self._last_search or first, options.max_rate), on_chosen)
 
     def action_sweep(self) -> None:
         """Measure at several sizes of the data, one after another."""

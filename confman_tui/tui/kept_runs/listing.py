@@ -12,7 +12,7 @@ from rich.cells import cell_len
 from confman_tui.results.store.families import folded_steps, step_value, steps_text
 from confman_tui.results.store.listing import FIGURES
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.verdict import label_of
+from confman_tui.results.verdict import STOPPED_IN_WARMUP, State, label_of
 from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit
 
@@ -27,6 +27,8 @@ class Mood(StrEnum):
     """Its figures are less reliable."""
     STOPPED = "■"
     """Stopped before its planned end."""
+    OVER_LIMIT = "↑"
+    """A trial of a capacity search whose rate was too high."""
     PART = "◌"
     """Not recorded to its end: it is still in progress, or the program was killed."""
     DAMAGED = "!"
@@ -80,6 +82,7 @@ class RunRow:
         words: dict[Mood, str] = {
             Mood.DAMAGED: "damaged",
             Mood.NEWER: "newer version",
+            Mood.OVER_LIMIT: State.OVER_LIMIT,
             Mood.PART: "in progress" if self.under_way else "aborted",
         }
         said = words.get(self.mood)
@@ -95,7 +98,8 @@ def verdict_mood(manifest: Manifest) -> Mood:
     if figures.state:
         marked = Mood.STOPPED if manifest.stopped_early else Mood.DOUBTFUL
         moods = {"passed": Mood.GOOD, "failed": Mood.BROKEN, "marked": marked}
-        return moods.get(figures.state, Mood.DOUBTFUL)
+        moods[State.OVER_LIMIT] = Mood.OVER_LIMIT
+        return moods.get(figures.state, Mood.STOPPED if figures.verdict == STOPPED_IN_WARMUP else Mood.DOUBTFUL)
     if figures.lost or figures.verdict in _BROKEN or (figures.requests and figures.failed == figures.requests):
         return Mood.BROKEN
     if figures.verdict in _DOUBTFUL:

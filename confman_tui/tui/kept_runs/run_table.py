@@ -189,6 +189,7 @@ def mood_style(mood: Mood, look: Look) -> str:
         Mood.BROKEN: f"bold {look.alarm}",
         Mood.DOUBTFUL: f"bold {look.warn}",
         Mood.STOPPED: look.warn,
+        Mood.OVER_LIMIT: look.dim,
         Mood.PART: look.dim,
         Mood.DAMAGED: f"bold {look.alarm}",
         Mood.NEWER: f"bold {look.warn}",

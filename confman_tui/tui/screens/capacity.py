@@ -25,18 +25,21 @@ class CapacityChoice(NamedTuple):
     scenario: str
     thresholds: tuple[str, ...]
     step_s: float
+    max_rate: float | None = None
+    """Per second; None: that of ``--max-rate``, if any."""
 
 
 class CapacityDialog(AskDialog[CapacityChoice]):
-    """Asks for the scenario, the thresholds and the length of a trial."""
+    """Asks for the scenario, the thresholds, the length of a trial and the highest rate."""
 
     YES = "start the search"
 
-    def __init__(self, scenarios: Sequence[Scenario], last: CapacityChoice) -> None:
-        """The last scenario is that of ``--workload``, if there is one."""
+    def __init__(self, scenarios: Sequence[Scenario], last: CapacityChoice, flag_rate: float | None = None) -> None:
+        """The last scenario is that of ``--workload``, if there is one. ``flag_rate``: that of ``--max-rate``."""
         super().__init__()
         self._scenarios = scenarios
         self._last = last
+        self._flag_rate = flag_rate
 
     def compose(self) -> ComposeResult:
         with Box("find capacity", "↑ ↓ scenario · tab · enter · esc"):
@@ -45,6 +48,8 @@ class CapacityDialog(AskDialog[CapacityChoice]):
             yield OptionList(*(Option(Content(f"{one.name:<{width}}  {describe_mix(one)}")) for one in self._scenarios))
             yield from self.field("threshold", ", ".join(self._last.thresholds) or DEFAULT_LATENCY, "")
             yield from self.field("step", f"{self._last.step_s:g}s", "length of a trial")
+            rate, unset = (f"{one:.10g}" if one else "" for one in (self._last.max_rate, self._flag_rate))
+            yield from self.field("max-rate", rate, "highest req/s to try", unset or "no limit")
             yield from self.buttons()
 
     def on_mount(self) -> None:
@@ -58,4 +63,4 @@ class CapacityDialog(AskDialog[CapacityChoice]):
         usable = [text for text in typed.thresholds if applies(parse(text, self._scenarios[-1].name), scenario)]
         if typed.thresholds and not usable:
             raise ValueError(f"{scenario.name} has no results for {typed.thresholds[0]}")
-        return CapacityChoice(scenario.name, typed.thresholds, typed.step_s)
+        return CapacityChoice(scenario.name, typed.thresholds, typed.step_s, typed.max_rate)

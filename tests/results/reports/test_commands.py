@@ -121,7 +121,7 @@ def test_a_run_that_was_killed_is_reported_as_far_as_it_went(tmp_path):
 @pytest.mark.parametrize(
     ("words", "message"),
     [
-        ((), "takes the ID of each run to include"),
+        ((), "takes runs .an ID, `latest` or a directory"),
         (("three",), "no run in .* has the id 'three'"),
         (("run",), "'run' matches 2 runs: run-"),
         (("run-1", "--format", "pdf"), "--format: 'pdf' is not known; choose from html, markdown, junit"),

@@ -397,7 +397,7 @@ NOTHING = Verification(unknown=5, note="nothing to check: no write was acknowled
         ([measured(0.9)], replace(KEPT, stale=3), ONE, {}, 0, "3 stale"),
         ([measured(0.9)], replace(KEPT, checked=7), ONE, {}, 0, "lost among the 7 that were read back"),
         ([measured(0.9)], KEPT, PLAN, {}, 11, "rounds checked"),
-        ([], KEPT, ONE, {"stopped": True}, 1, "stopped"),
+        ([], KEPT, ONE, {"stopped": True}, 11, "stopped"),
     ],
 )
 def test_the_verdict(

@@ -19,6 +19,7 @@ from confman_tui.tui.kept_runs.run_table import CHUNK, RunTable
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.help import HelpDialog
 from tests.support import screen_runs, screen_story
+from tests.support.kept_runs import kept_search
 from tests.support.screen import open_screen
 from tests.support.waiting import until
 
@@ -331,3 +332,19 @@ async def test_marks_are_seen_and_taken_away(tmp_path):
         assert "●" not in board.text()
         await board.press("c")
         assert board.toasts()[-1] == "Two runs are compared: space marks a run."
+
+
+@pytest.mark.heavy
+async def test_a_search_is_one_row_that_the_arrows_open_and_close(tmp_path):
+    search, trials = kept_search(tmp_path)
+    async with open_screen(tmp_path) as board:
+        screen = await opened(board)
+        assert shown_ids(screen) == [search.id]
+        assert "▸ write-10u-capacity (2)" in board.text()
+        await board.press("right")
+        assert shown_ids(screen) == [search.id, *(one.id for one in trials)]
+        assert "· 200/s" in board.text()
+        assert "over the limit" in board.text()
+        await board.press("down", "down", "left")
+        assert shown_ids(screen) == [search.id]
+        assert screen.table.at_cursor.id == search.id
