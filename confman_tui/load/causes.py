@@ -23,8 +23,8 @@ from confman_tui.systems.interface import Meaning, Outcome
 
 _RESETS = (errno.ECONNRESET, errno.EPIPE, errno.ECONNABORTED, errno.ENOTCONN, errno.ESHUTDOWN)
 _OF_MEANING = {Meaning.NO_LEADER: Cause.NO_LEADER, Meaning.NOT_REPLICATED: Cause.NOT_REPLICATED}
-_EXPLAINED = (Cause.OTHER, Cause.ERROR_STATUS, Cause.THIS_MACHINE)
-"""Causes whose details are rows of their own."""
+_EXPLAINED = (Cause.OTHER, Cause.ERROR_STATUS, Cause.THIS_MACHINE, *_OF_MEANING.values())
+"""Causes whose texts are rows of their own."""
 
 
 class RequestFailure(Exception):
@@ -60,11 +60,17 @@ def of_redirect(status: int, location: str) -> RequestFailure:
     return RequestFailure(Cause.REDIRECTED_AWAY, f"{status} to {cleaned(location)}")
 
 
-def of_outcome(status: int, outcome: Outcome, node: str) -> RequestFailure:
-    """The failure for an answer other than 200; ``node`` is the short name of the node that gave it."""
+def of_outcome(status: int, outcome: Outcome, node: str, *, grpc: bool = False) -> RequestFailure:
+    """The failure for an answer other than 200; ``node`` is the short name of the node that gave it.
+
+    ``grpc``: the status is only the HTTP equivalent of a gRPC code.
+    """
     meaning, not_done, text = outcome
     if meaning in _OF_MEANING:
-        return RequestFailure(_OF_MEANING[meaning], did_not_happen=not_done)
+        failure = RequestFailure(_OF_MEANING[meaning], did_not_happen=not_done)
+        if status == 503 and not grpc:
+            failure.text = f"503 {failure.text}"  # as files have always had it
+        return failure
     words = f"{status} from {node}: {text}" if text else f"{status} from {node}"
     return RequestFailure(Cause.ERROR_STATUS, words, did_not_happen=not_done)
 

@@ -20,7 +20,7 @@ from confman_tui.load.http_client import Answer
 from confman_tui.load.response import Response
 from confman_tui.load.routing import NO_RESPONSE
 from confman_tui.load.run_model import Cause
-from confman_tui.systems.interface import Meaning, Request
+from confman_tui.systems.interface import GRPC, Meaning, Request
 
 
 class Redirect(NamedTuple):
@@ -51,6 +51,7 @@ class Exchange:
         """``accepts`` checks the body of each 200 instead of `Asked.is_in`. Without a ``client`` it makes a new one."""
         self._shared = shared
         self._credentials = shared.credentials
+        self._grpc = shared.plan.access.protocol == GRPC
         self._timeout_s = options.timeout_s
         self._trusts_200 = not shared.credentials.system.facts.is_plugin
         self._accepts = accepts
@@ -100,7 +101,9 @@ class Exchange:
                     self.redirect = Redirect(call.node, self.redirect_us, time() - took_s, url)
                 case Step.LOG_IN:
                     if refusal := self._log_in(sent, deadline):
-                        return causes.of_outcome(refusal.status, refusal.outcome, shared.short_name(self.node))
+                        return causes.of_outcome(
+                            refusal.status, refusal.outcome, shared.short_name(self.node), grpc=self._grpc
+                        )
                 case Step.REDIRECTED_AGAIN:
                     return RequestFailure(Cause.REDIRECTED_AGAIN)
                 case Step.REDIRECTED_AWAY:
@@ -111,7 +114,7 @@ class Exchange:
                         return None if (self._accepts or asked.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
                     if (expects := getattr(asked, "expects", None)) and expects(outcome, body):
                         return None
-                    return causes.of_outcome(status, outcome, shared.short_name(self.node))
+                    return causes.of_outcome(status, outcome, shared.short_name(self.node), grpc=self._grpc)
 
     def _log_in(self, sent: Mapping[str, str], deadline: float) -> Refusal | None:
         with gevent.Timeout(max(0.0, deadline - perf_counter()), TimeoutError), self._shared.login_lock:
