@@ -49,19 +49,28 @@ def headline(ended: ScenarioResult | DrillEnded | Series, name: str = "") -> str
 
 def overall_headline(results: Sequence[ScenarioResult], others: Sequence[ExitReason] = ()) -> str:
     """One verdict on scenarios that ran in turn. It is no better than any of theirs, nor than ``others``."""
+    verdict, names, metrics = overall(results, others)
+    if len(results) == 1 and verdict.exit_code in (*(one.code for one in verdict_of(results[0]).reasons), EXIT_OK):
+        return headline(results[0])
+    said = [f"{len(results)} scenario{'s' * (len(results) != 1)}", *(one.text for one in metrics)]
+    return f"{opening(verdict, names)}: {', '.join(said)}"
+
+
+def overall(
+    results: Sequence[ScenarioResult], others: Sequence[ExitReason] = ()
+) -> tuple[Verdict, str, list[HeadlineMetric]]:
+    """Return the verdict on all these scenarios, the names of those that decided a bad one, and their totals."""
     own = {one.name: verdict_of(one) for one in results}
     reasons = [reason for one in results for reason in verdict_of(one).reasons]
     codes = {reason.code for reason in reasons}
     verdict = in_order([*reasons, *(reason for reason in others if reason.code not in codes)])
-    if len(results) == 1 and verdict.exit_code in (*codes, EXIT_OK):
-        return headline(results[0])
     names = ", ".join(name for name, one in own.items() if verdict.exit_code and one.why == verdict.why)
-    said = [f"{len(results)} scenario{'s' * (len(results) != 1)}"]
-    runs = [run for one in results for run in runs_of(one)]
+    runs, metrics = [run for one in results for run in runs_of(one)], []
     if failures := sum(run.failures for run in runs):
-        said.append(f"{failures:,} of {sum(run.requests for run in runs):,} requests failed")
-    said += [one.text for one in (*_totals(list(results)), *_violations(verdict, *results))]
-    return f"{opening(verdict, names)}: {', '.join(said)}"
+        metrics.append(_failures(failures, sum(run.requests for run in runs)))
+    if held := sum(not election.stalled for one in results for election in one.elections):
+        metrics.append(HeadlineMetric(Topic.ELECTIONS, f"{held} election{'s' * (held != 1)}"))
+    return verdict, names, [*metrics, *_totals(list(results)), *_violations(verdict, *results)]
 
 
 def opening(verdict: Verdict, scenarios: str = "") -> str:

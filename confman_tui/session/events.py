@@ -371,6 +371,8 @@ class ConfigurationChanged:
     election_timeout_ms: tuple[int, int] | None = None
     """The range that the demo cluster's nodes use; None on any other cluster."""
     heartbeat_ms: int | None = None
+    unsupported: tuple[str, ...] = ()
+    """The built-in scenarios and presets for which this system's API lacks an operation."""
 
 
 @dataclass(frozen=True, slots=True)

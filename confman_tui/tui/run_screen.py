@@ -41,6 +41,8 @@ def finish(app: ConfmanApp) -> None:
         sys.stderr.write(f"confman-tui: internal error in the TUI: {words}\n")
         app.state.exit_reasons.add(EXIT_CRASH, words, printed=True)
         return
+    if not app.state.replayed and (summary := app.summary()):
+        try_print(summary)
     if said := app.farewell():
         try_print(f"confman-tui: {said}")
     if app.stays_behind:

@@ -25,6 +25,7 @@ from confman_tui.session.events import (
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.settings.fault_kinds import HURTING
 from confman_tui.settings.scenarios import Scenario
+from confman_tui.tui.batch import Batch
 from confman_tui.tui.log import EventLog
 from confman_tui.tui.rows import DRILL, Row
 
@@ -100,8 +101,9 @@ class UiState:
     """Rounds of the present or last drill."""
     drill_ended: DrillEnded | None = None
     """The last drill's verdict; None while one runs."""
-    ended: dict[str, str] = field(default_factory=dict)
-    """Results so far by name, one sentence each, the latest last."""
+    ended: dict[str, ScenarioResult | DrillEnded | Series] = field(default_factory=dict)
+    """The latest result of each scenario, drill or series so far, by name."""
+    batch: Batch = field(default_factory=Batch)
     last: ScenarioResult | None = None
     """The last run's result, until something new runs."""
     thresholds: tuple[ThresholdResult, ...] = ()
@@ -161,10 +163,20 @@ class UiState:
         return self.drill_row if name == DRILL.name else self.rows.get(name)
 
     @property
+    def unsupported(self) -> tuple[str, ...]:
+        """The names of the scenarios and presets that this system can't run."""
+        return self.config.unsupported if self.config is not None else ()
+
+    @property
+    def offered_rows(self) -> tuple[Row, ...]:
+        """The rows of the scenarios that this system can run."""
+        return tuple(row for name, row in self.rows.items() if name not in self.unsupported or row.started is not None)
+
+    @property
     def shown_rows(self) -> tuple[Row, ...]:
         """The rows of the table: one per scenario, and the drill's once there was one."""
         drills = (self.drill_row,) if self.drill_row.started is not None else ()
-        return (*self.rows.values(), *drills)
+        return (*self.offered_rows, *drills)
 
     @property
     def last_span(self) -> tuple[float, float] | None:

@@ -212,6 +212,8 @@ def _run(frame: Frame, look: Look, width: int) -> list[Part]:
     assert row.started is not None
     elapsed, planned = max(0.0, frame.now - row.started.at), row.started.duration_s
     parts = [Part(f"▸ {row.scenario.name}", f"bold {look.accent}", 1)]
+    if position := state.batch.position(row.scenario.name):
+        parts.append(Part(position, look.accent, 2))
     if elapsed < row.started.warmup_s:
         parts.append(Part("warming up", look.warn, 3))
         planned = row.started.warmup_s
@@ -326,8 +328,9 @@ def cluster(state: UiState, look: Look) -> list[Part]:
         parts.append(Part(timing, look.dim, 9))
     if state.watched is not None:
         return parts
-    data = f"{numbers.count(config.namespaces * config.keys_per_namespace)} keys · {numbers.size(config.payload_bytes)}"
-    parts.append(Part(f"tier {config.tier}: {data}", look.text, 5, data, 7))
+    tier, size = f"tier {config.tier}", numbers.size(config.payload_bytes)
+    keys = numbers.count(config.namespaces * config.keys_per_namespace)
+    parts.append(Part(f"{tier}: seeds {keys} keys · {size}", look.text, 5, f"{tier} · {size}", 8))
     changed = []
     if config.users is not None:
         changed.append("1 user" if config.users == 1 else f"{config.users} users")

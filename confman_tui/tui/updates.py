@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from confman_tui.history.write_verdict import BrokenKey
-from confman_tui.results.headline import headline
 from confman_tui.results.late_phantoms import result_with_late
+from confman_tui.results.model import ScenarioResult, Series
 from confman_tui.session.events import (
     ClusterChanged,
     ConfigurationChanged,
@@ -41,6 +42,7 @@ from confman_tui.session.events import (
     WritesAcknowledged,
 )
 from confman_tui.settings.scenarios import WORKLOAD_KEY
+from confman_tui.tui.batch import Batch
 from confman_tui.tui.log import describe, election_line
 from confman_tui.tui.node_names import display_names
 from confman_tui.tui.rows import DRILL, RowStatus, workload_row
@@ -52,6 +54,7 @@ MOST_ELECTIONS = 500
 def asked(state: UiState, names: Sequence[str]) -> None:
     """These scenarios begin one after the other."""
     state.queue = [name for name in names if name in state.rows]
+    state.batch = Batch(tuple(names))
     _mark_queued(state, names)
 
 
@@ -63,10 +66,10 @@ def _mark_queued(state: UiState, names: Sequence[str]) -> None:
             row.status = RowStatus.QUEUED
 
 
-def note_ended(state: UiState, name: str, sentence: str) -> None:
+def note_ended(state: UiState, name: str, ended: ScenarioResult | DrillEnded | Series) -> None:
     """Keep a run's result in place of an earlier one with the same name."""
     state.ended.pop(name, None)
-    state.ended[name] = sentence
+    state.ended[name] = ended
 
 
 def _forget(state: UiState, names: Sequence[str]) -> None:
@@ -160,14 +163,14 @@ def _change(state: UiState, event: Event) -> None:
         case DrillEnded():
             state.drill_rounds, state.drill_ended = event.rounds, event
             state.verification = event.verification or state.verification
-            note_ended(state, DRILL.name, headline(event, DRILL.name))
+            note_ended(state, DRILL.name, event)
         case SeriesStepEnded(series):
             state.series = series
         case SeriesEnded(series):
             state.series = series
             for name in series.scenarios:
                 state.ended.pop(name, None)  # its last step
-            note_ended(state, series.title, headline(series, series.title))
+            note_ended(state, series.title, series)
             # the last trial of a search is usually one that failed
             if series.capacity is not None and (at := series.capacity.best_trial) is not None:
                 best = series.points[at].results[0]
@@ -183,6 +186,8 @@ def _change(state: UiState, event: Event) -> None:
 
 def _add_late(state: UiState, name: str, keys: Sequence[BrokenKey]) -> None:
     """Add late phantoms to the result of their run, in its row and in its summary."""
+    together = tuple(result_with_late(one, keys) if one.name == name else one for one in state.batch.results)
+    state.batch = replace(state.batch, results=together)
     for row in state.shown_rows:
         if row.result is not None and row.result.name == name:
             result = result_with_late(row.result, keys)
@@ -190,7 +195,7 @@ def _add_late(state: UiState, name: str, keys: Sequence[BrokenKey]) -> None:
             if state.last is not None and state.last.name == name:
                 state.last, state.thresholds = result, row.thresholds
             if result.of_scenario in state.ended and name != DRILL.name:
-                note_ended(state, result.of_scenario, headline(result, result.of_scenario))
+                note_ended(state, result.of_scenario, result)
 
 
 def _change_run(state: UiState, event: Event) -> None:
@@ -200,6 +205,8 @@ def _change_run(state: UiState, event: Event) -> None:
             state.running = name
             state.rate = event.rate
             state.last = None
+            if state.batch.over:
+                state.batch = Batch()
             state.thresholds = ()
             if name in state.queue:
                 state.queue.remove(name)
@@ -234,7 +241,8 @@ def _change_run(state: UiState, event: Event) -> None:
             state.sample = None
             state.limit = None
             state.last, state.thresholds = result, result.thresholds
-            note_ended(state, result.of_scenario, headline(result, result.of_scenario))
+            state.batch = state.batch.with_result(result)
+            note_ended(state, result.of_scenario, result)
             if (row := state.row(result.of_scenario)) is not None:
                 row.end(result)
         case _:
@@ -252,7 +260,7 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
         state.drill_rounds, state.drill_ended = (), None
     if event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.CLOSED):
         _forget(state, state.queue)
-        state.queue = []
+        state.queue, state.batch = [], replace(state.batch, over=True)
         state.running = state.rate = None
         waiting, state.deferred = state.deferred, None
         if waiting is not None and event.phase is Phase.IDLE:

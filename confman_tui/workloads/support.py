@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.payload_kinds import PayloadKind
+from confman_tui.settings.scenarios import CATALOGUE, PRESETS
 from confman_tui.settings.values import size_words
 from confman_tui.settings.workload import MAX_LISTED_VALUE, MAX_SEEDED_BYTES, MIN_UNIQUE_VALUE, OperationKind, Workload
 from confman_tui.systems import supports
 from confman_tui.systems.cas import LimitsValues
 from confman_tui.systems.interface import System
+from confman_tui.systems.streams import STREAMS
 
 
 def check_workload(
@@ -23,6 +25,17 @@ def check_workload(
             )
     if problem := _value_problem(workload, system, payload_bytes, payload_kind):
         raise UsageError(f"{name}: {problem}")
+
+
+def unsupported_scenarios(system: System) -> tuple[str, ...]:
+    """Return the names of the built-in scenarios and presets that need an operation which the system lacks."""
+    has_streams = system.facts.name in STREAMS
+    return tuple(
+        one.name
+        for one in (*CATALOGUE, *PRESETS)
+        if not all(supports(system, kind) for kind in one.workload.mix)
+        or ((one.workload.watchers or one.workload.leases) and not has_streams)
+    )
 
 
 def _value_problem(workload: Workload, system: System, payload_bytes: int, payload_kind: PayloadKind) -> str:

@@ -207,17 +207,16 @@ def farewell(tmp_path, capsys, monkeypatch):
     return Farewell(tmp_path, capsys, monkeypatch)
 
 
-def test_leaving_prints_one_line_of_what_ran(farewell):
-    (line,) = farewell(ran=True).splitlines()
-    assert line.startswith("confman-tui: read-1u passed: ")
-    assert "; write-10u passed: 205.9 req/s, p99 120 ms, 12 of 3,100 requests failed, 1 election (" in line
-    assert line.endswith(f"files in {farewell.folder}")
+def test_leaving_prints_the_summary_table(farewell):
+    text = farewell(ran=True)
+    assert text.startswith("passed: 2 scenarios, 12 of 6,200 requests failed, 1 election")
+    assert [line.split()[0] for line in text.split("\n\n")[1].splitlines()[:3]] == ["scenario", "read-1u", "write-10u"]
 
 
 def test_leaving_names_the_data_that_could_not_be_removed(farewell):
     left = "cleaning failed (no leader): 5 namespaces stay on the cluster"
     assert farewell(ran=False, left=left) == f"confman-tui: {left}\n"
-    assert farewell(ran=True, left=left).endswith(f"; {left}\n")
+    assert farewell(ran=True, left=left).endswith(f"\nconfman-tui: {left}\n")
 
 
 def test_leaving_when_nothing_ran_says_nothing(farewell):

@@ -251,4 +251,4 @@ async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path)
 async def test_the_payload_size_stays_in_the_header_beside_changed_settings(tmp_path):
     async with open_screen(tmp_path, (120, 40)) as board:
         await board.emit(replace(screen_story.configuration(), payload_steps=(10, 1024, 102_400), payload_bytes=10))
-        assert "100 keys · 10 B" in board.lines()[0]
+        assert "· 10 B" in board.lines()[0]

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import EXIT_NO_CLUSTER
+from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.printed_summary import drill_summary, runs_summary
 from confman_tui.results.watch_words import watch_headline
 from confman_tui.session.commands import SessionCommands
 from confman_tui.tui.base_app import BaseApp
@@ -11,9 +13,6 @@ from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.dialog import Dialog
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
-
-MOST_NAMED = 6
-"""Most runs named in the line that is printed after the screen has closed; the files hold all."""
 
 
 class LeavingActions(BaseApp):
@@ -32,17 +31,23 @@ class LeavingActions(BaseApp):
         self.last_words: list[str] = []
         """Problems that the session reported while it ended, such as data that could not be removed."""
 
+    def summary(self) -> str:
+        """Return the tables that a headless run would print, for the latest result of everything that ran."""
+        ended = self.state.ended.values()
+        results = [one for one in ended if isinstance(one, ScenarioResult)]
+        series = [one for one in ended if isinstance(one, Series)]
+        drills = [one for one in ended if isinstance(one, DrillEnded)]
+        blocks = [drill_summary(one, self.state.drill_row.result, verbose=False) for one in drills]
+        if results or series:
+            blocks.insert(0, runs_summary(results, series, list(self.state.exit_reasons), verbose=False))
+        return "\n\n".join(blocks)
+
     def farewell(self) -> str:
-        """One line to print after the screen has closed: runs with their figures, where the files are, and data that
-        could not be removed. Empty when there is nothing to report."""
-        said = list(self.state.ended.values())
-        if self.state.watched is not None:
-            said = [watch_headline(self.state.watched, self.options.clock())]
-        more = [f"{len(said) - MOST_NAMED} more before"] if len(said) > MOST_NAMED else []
-        parts = [*said[-MOST_NAMED:], *more]
-        if parts:
-            parts.append(f"files in {self.options.output_dir}")
-        return clean("; ".join([*parts, *self.last_words]), 2000)
+        """One line to print after the summary: what a watch saw, and data that could not be removed. May be empty."""
+        watched, said = self.state.watched, []
+        if watched is not None:
+            said = [watch_headline(watched, self.options.clock()), f"files in {self.options.output_dir}"]
+        return clean("; ".join([*said, *self.last_words]), 2000)
 
     async def action_quit(self) -> None:
         """Leave, after a confirmation if something is running. The second time, leave at once."""

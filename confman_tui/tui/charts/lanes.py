@@ -147,7 +147,9 @@ def _state_role(state: NodeState, term: int | None) -> str:
         return "alarm"
     if state in (NodeState.NOT_READY, NodeState.UNKNOWN):
         return "dim"
-    return f"{term_role(term)} bold" if state in (NodeState.LEADER, NodeState.ELECTED) else term_role(term)
+    if state is NodeState.LEADER:
+        return "good bold"  # as on the leader's card
+    return f"{term_role(term)} bold" if state is NodeState.ELECTED else term_role(term)
 
 
 def _window_cells(grid: Grid, outage: Outage) -> tuple[int, int]:

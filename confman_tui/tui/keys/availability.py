@@ -126,6 +126,8 @@ def _why_no_details(row: Row | None) -> str | None:
 def _why_no_load(action: str, state: UiState) -> str | None:
     if action == "leftovers" and not state.leftovers:
         return "No leftovers of an earlier run were found."
+    if state.config is not None and (name := action.removeprefix(RUN)) in state.unsupported:
+        return f"{name} needs an operation that the API of {clean(state.config.system, 40)} lacks."
     if state.phase is Phase.OFFLINE:
         again, demo = shown_key("retry", state.keys), shown_key("demo", state.keys)
         return f"There is no cluster; {again} tries again, {demo} starts the demo cluster."

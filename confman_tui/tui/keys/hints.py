@@ -69,15 +69,16 @@ def hints(
             offered.append(KeyHint(key, label(action, now), rank, action.id, action.help))
         elif ids not in done:
             done.add(ids)
-            keys = [table.shown_key(one, keymap) for one in ids]
+            keys = [table.shown_key(one, keymap) for one in ids if one.removeprefix(RUN) not in now.state.unsupported]
             click = CHOOSE_RUN if ids[0].startswith(RUN) else ids[0] if why_not(ids[0], now) is None else ids[1]
             offered.append(KeyHint(_joined(keys), words[ids], action.rank, click, action.help))
     return tuple(offered)
 
 
-def start_keys(keymap: Mapping[str, str]) -> str:
+def start_keys(keymap: Mapping[str, str], unsupported: Sequence[str] = ()) -> str:
     """The keys that start scenarios, as the screen shows them."""
-    return _joined([shown_key(action.id, keymap) for action in ACTIONS if action.id.startswith(RUN)])
+    runs = [action.id for action in ACTIONS if action.id.startswith(RUN)]
+    return _joined([shown_key(one, keymap) for one in runs if one.removeprefix(RUN) not in unsupported])
 
 
 def _joined(keys: Sequence[str]) -> str:

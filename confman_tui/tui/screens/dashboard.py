@@ -16,6 +16,7 @@ from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.charts.vitals import VITALS
 from confman_tui.tui.frame import Frame
+from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.layout import (
@@ -72,6 +73,7 @@ class Dashboard(ScreenUnderDialogs[None]):
     def __init__(self, window: TimeWindow, renderer: ChartRenderer, state: UiState, start_keys: str) -> None:
         super().__init__()
         self._scenarios = len(state.rows)
+        self._unsupported: tuple[str, ...] = ()
         self._watches = state.watched is not None
         self.header = Header(id="header")
         self.cards = NodeCards(id="cards")
@@ -310,7 +312,11 @@ class Dashboard(ScreenUnderDialogs[None]):
         if self._watches and (health := frame.state.health) is not None:
             self._member_rows = len(health.members)
             self._reported = tuple(one for one in self.vitals if one in self._reported or one.vital.reported(health))
-        self._scenarios = len(frame.state.rows)
+        self._scenarios = len(frame.state.offered_rows)
+        if frame.state.unsupported != self._unsupported and not frame.state.replayed:
+            self._unsupported = frame.state.unsupported
+            keys = self.running_row.start_keys = hints.start_keys(frame.state.keys, self._unsupported)
+            self.throughput.idle_texts = short_menu(frame.state, keys), long_menu(frame.state)
         shape = (
             nodes,
             away,

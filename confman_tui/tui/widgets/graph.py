@@ -161,11 +161,11 @@ class ThroughputGraph(TimeGraph):
 
     def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
         super().__init__(renderer, **options)
-        self._idle_texts = self._empty_text, self._long_text
+        self.idle_texts = self._empty_text, self._long_text
 
     def over(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
         """As `TimeGraph.over`. The menu of scenarios must not flash up in a run's first second."""
-        self._empty_text, self._long_text = self._idle_texts if axis.origin is None else ("no request yet", "")
+        self._empty_text, self._long_text = self.idle_texts if axis.origin is None else ("no request yet", "")
         return super().over(axis, history, names)
 
 

@@ -6,12 +6,33 @@ from collections.abc import Sequence
 
 from textual.content import Content
 
+from confman_tui.core.errors import EXIT_OK, ExitReason
+from confman_tui.results.headline import opening, overall
+from confman_tui.results.headline_metric import Topic
+from confman_tui.results.verdict import STOPPED_EARLY, State
 from confman_tui.tui import verdict
 from confman_tui.tui.charts.axis import clock_words
 from confman_tui.tui.colours import Look
 from confman_tui.tui.frame import Frame
-from confman_tui.tui.text import Part, line
+from confman_tui.tui.state import UiState
+from confman_tui.tui.text import Part, clean, line
 from confman_tui.tui.widgets.lines import FrameLines
+
+
+def batch_parts(state: UiState, look: Look) -> list[Part]:
+    """Return the verdict on all scenarios that were started together; empty until they are over."""
+    batch = state.batch
+    if not (batch.over and batch.results):
+        return []
+    whole = batch.ended == len(batch.names)
+    found, names, metrics = overall(batch.results, () if whole else [ExitReason(EXIT_OK, "", STOPPED_EARLY)])
+    count = f"all {batch.ended}" if whole else f"{batch.ended} of {len(batch.names)}"
+    head = f"{verdict.mark(found)} {count} scenarios" + ":" * (found.state is not State.PASSED)
+    short = f"{head} {opening(found)}"
+    parts = [
+        Part(clean(f"{head} {opening(found, names)}"), verdict.style(found, look), 0, short, Topic.LOST_WRITES + 1)
+    ]
+    return parts + [Part(clean(one.text), look.text, one.topic, clean(one.short), Topic.OTHER + 1) for one in metrics]
 
 
 class LastRun(FrameLines):
@@ -21,6 +42,8 @@ class LastRun(FrameLines):
         state = frame.state
         if state.last is None:
             return ()
+        if together := batch_parts(state, look):
+            return (line(width, together, gap=" · "),)
         said = verdict.parts(state.last_drill or state.last, state.last.name, look)
         series = state.series
         if series is not None and series.capacity is not None and series.points:

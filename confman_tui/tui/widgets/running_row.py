@@ -16,6 +16,7 @@ from confman_tui.tui.scenario_menu import other_runs
 from confman_tui.tui.state import UiState
 from confman_tui.tui.text import Part, line
 from confman_tui.tui.widgets.change import change_of, change_style
+from confman_tui.tui.widgets.last_run import batch_parts
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import row_fields
 
@@ -32,7 +33,7 @@ class RunningRow(FrameLines):
 
     def __init__(self, start_keys: str, *, id: str | None = None) -> None:
         super().__init__(id=id)
-        self._start_keys = start_keys
+        self.start_keys = start_keys
         self.lists_scenarios = True
         """False while the throughput graph lists them."""
 
@@ -74,7 +75,7 @@ class RunningRow(FrameLines):
             return (line(width, head, right), line(width, [Part(" ", ""), Part(words, look.dim)], gap=""))[:height]
         if row.result is not None:
             ended = frame.state.last_drill or row.result
-            said = line(width, verdict.parts(ended, row.result.name, look), gap=" · ")
+            said = line(width, batch_parts(frame.state, look) or verdict.parts(ended, row.result.name, look), gap=" · ")
             return (said, line(width, [*head[1:], *figures, Part("ms", look.dim, 5)], right))[:height]
         if not figures:
             return (line(width, head, right),)
@@ -82,7 +83,7 @@ class RunningRow(FrameLines):
 
     def _offer(self, state: UiState, width: int, height: int, look: Look) -> Sequence[Content]:
         """The key and name of each run or, if they don't fit, only the scenarios' keys."""
-        scenarios = [(row.scenario.key, row.scenario.name) for row in state.rows.values()]
+        scenarios = [(row.scenario.key, row.scenario.name) for row in state.offered_rows]
         lines: list[list[tuple[str, str]]] = [[]]
         used = 0
         for key, name in scenarios if self.lists_scenarios else other_runs(state):
@@ -93,7 +94,7 @@ class RunningRow(FrameLines):
             lines[-1].append((key, name))
             used += needed
         if len(lines) > height or used > width:
-            return (line(width, [Part(f"{self._start_keys} start a scenario", look.text)]),)
+            return (line(width, [Part(f"{self.start_keys} start a scenario", look.text)]),)
         return [
             Content("  ").join(
                 Content.assemble((key, f"bold {look.accent}"), (f" {name}", look.text)) for key, name in group

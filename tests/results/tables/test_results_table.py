@@ -26,11 +26,11 @@ def test_the_table_of_a_series():
     ]
     assert results_table(series).splitlines() == [
         "tier small",
-        "scenario         requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
-        "write-10u           1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
-        "  refused                   8 (0.60 %)",
-        "  no leader                 4 (0.30 %)",
-        "read-10u            7,965            0  531.0    0.51    81.2     110   1,630  1,000",
+        "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
+        "write-10u       1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
+        "  refused               8 (0.60 %)",
+        "  no leader             4 (0.30 %)",
+        "read-10u        7,965            0  531.0    0.51    81.2     110   1,630  1,000",
         "",
         "✓ durability passed: 0 lost (1,320 acknowledged, 1,320 read back; 4 indeterminate, 1 applied)",
         "▲ write downtime warning: 1.62 s",

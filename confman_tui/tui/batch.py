@@ -1,0 +1,32 @@
+"""Scenarios that were started together, such as the default ones, and their results so far."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from confman_tui.results.model import ScenarioResult
+
+
+@dataclass(frozen=True, slots=True)
+class Batch:
+    """Immutable, so that a held view keeps its own."""
+
+    names: tuple[str, ...] = ()
+    results: tuple[ScenarioResult, ...] = ()
+    over: bool = False
+    """Whether the session has been idle since."""
+
+    def with_result(self, result: ScenarioResult) -> Batch:
+        """Add a result. That of a repeated run includes the earlier repeats, and replaces their result."""
+        earlier = self.results[:-1] if len(result.repeats) > 1 else self.results
+        return replace(self, results=(*earlier, result)) if len(self.names) > 1 else self
+
+    def position(self, name: str) -> str:
+        """Return ``2 of 5``; empty for a scenario that runs alone."""
+        together = len(self.names) > 1 and name in self.names
+        return f"{self.names.index(name) + 1} of {len(self.names)}" if together else ""
+
+    @property
+    def ended(self) -> int:
+        """The number of scenarios that have a result."""
+        return len({result.of_scenario for result in self.results})
