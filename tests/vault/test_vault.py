@@ -58,7 +58,7 @@ def test_the_default_scenarios_fail_nothing_and_lose_nothing(vault, tmp_path, op
 
 def test_compare_and_swap_needs_version_2(vault, tmp_path):
     result = document(vault, tmp_path, "--headless --scenario cas-10u --duration 1s")
-    (counters,) = (one for one in result["verdict"]["findings"] if one["check"] == "counters")
+    (counters,) = (one for one in result["findings"] if one["check"] == "counters")
     assert (result["scenarios"][0]["failures"], counters["status"]) == (0, "passed")
     assert program(vault, tmp_path, "--headless --scenario cas-10u --system-option mount=old").returncode == 2
 
@@ -77,7 +77,7 @@ def test_another_engine_is_refused(vault, tmp_path):
 
 def test_a_pause_drill_sees_the_election_without_a_term(vault, tmp_path):
     before = vault.leader().url
-    drill = document(vault, tmp_path, "drill --fault pause --rounds 1 --allow-faults --yes")["drill"]
+    drill = document(vault, tmp_path, "drill --fault pause --rounds 1 --users 2 --allow-faults --yes")["drill"]
     (round_,) = drill["rounds"]
     assert round_["new_leader"] == vault.leader().url != before
     assert round_["term_after"] is None

@@ -79,7 +79,11 @@ def _settings_table(data: RunData) -> Table:
         ("nodes", ", ".join(map(short_node, nodes_of(data)))),
         ("cluster ID", cluster.get("cluster_id")),
         ("members at the end", _members(cluster.get("members"))),
-        ("leader at the end", (led := cluster.get("leader")) and f"{short_node(str(led))}, term {cluster.get('term')}"),
+        (
+            "leader at the end",
+            (led := cluster.get("leader"))
+            and short_node(str(led)) + f", term {cluster.get('term')}" * (cluster.get("term") is not None),
+        ),
         ("certificates", cluster.get("insecure") is True and "not verified (--insecure)"),
         *((name, settings.get(name)) for name in ("consistency", "writes", "verify", "workers", "expect_workers")),
         ("election timeout", isinstance(timeouts, list | tuple) and f"{'–'.join(map(str, timeouts))} ms"),

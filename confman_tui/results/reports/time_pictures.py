@@ -153,5 +153,6 @@ def _of_election(election: Election, name: Name) -> tuple[Lane, Lane]:
     if gap is not None:
         words, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s write downtime", max(end or gap, gap)
         spans.append(Span(end - gap, end, "no-writes", words, "write downtime"))
-    names = (one_line(short_cause(election, name), 34), one_line(f"→ {leader}, term {term_words(election)}", 34))
+    term = "" if election.term_after is None else f", term {term_words(election)}"
+    names = (one_line(short_cause(election, name), 34), one_line(f"→ {leader}{term}", 34))
     return Lane(names[0], tuple(_steps(election))), Lane(names[1], tuple(spans))

@@ -108,7 +108,8 @@ def _rolling_table(rounds: Sequence[DrillRound], name: Name) -> Table:
         role = NOTHING if one.fault is None else "leader" if one.was_leader else "learner" if learner else "follower"
         change = "none"
         if (election := one.election) is not None and not election.stalled:
-            change = f"{'transfer' if election.transfer else 'election'}, term {_terms(one)}"
+            change = "transfer" if election.transfer else "election"
+            change += f", term {_terms(one)}" * (election.term_after is not None)
         rows.append(
             (_number(one), _node(one, name), role, change, *_cells(one, _COSTS.values()), hundredths(one.votes_s))
         )
@@ -135,7 +136,7 @@ def _cells(round_: DrillRound, measures: Iterable[str]) -> list[str]:
 
 def _terms(round_: DrillRound) -> str:
     election = round_.election
-    return term_words(election, "→") if election and election.term_after is not None else NOTHING
+    return term_words(election, "→") if election else NOTHING
 
 
 def _notes(round_: DrillRound, name: Name) -> Iterator[str]:

@@ -33,6 +33,8 @@ STEPS = tuple((field, name) for field, name in STEP_NAMES.items() if field not i
 
 def term_words(election: Election, to: str = " to ") -> str:
     """``6 to 7``; only the term, ``7``, if no node was elected."""
+    if election.term_after is None:
+        return NOTHING
     if election.stalled:
         return str(election.term_after)
     return f"{election.term_before}{to}{election.term_after}"
