@@ -29,6 +29,7 @@ TONES: dict[State, Tone] = {
     State.FAILED: "bad",
     State.MARKED: "warn",
     State.NOT_JUDGED: "warn",
+    State.OVER_LIMIT: "warn",
 }
 _TOPIC_OF_CHECK = {DOWNTIME: Topic.DOWNTIME, COUNTERS: Topic.LOST_WRITES}
 _PROMISED = {True: " (although the system promises it)", False: " (the system does not promise it)", None: ""}

@@ -46,6 +46,7 @@ def test_a_search_is_one_row_that_opens_into_its_trials(tmp_path):
     states = [one["figures"]["state"] for one in json.loads(said(tmp_path, "runs", "--json"))["runs"]]
     assert states == ["over the limit", "passed", "passed"]
     assert verdict_of(RunStore(tmp_path).find(trials[1].id).result()).state is State.OVER_LIMIT
+    assert "over the limit" in said(tmp_path, "report", trials[1].id, "--format", "markdown")
     with pytest.raises(UsageError, match="no history of its own"):
         said(tmp_path, "export", "latest", "--format", "history")
 
