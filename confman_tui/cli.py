@@ -104,7 +104,7 @@ def make_demo(settings: Settings) -> DemoCluster | EtcdCluster:
 
 
 def check_settings(resolved: Resolved) -> None:
-    """Check the TLS files, thresholds and faults before anything is started; raises UsageError."""
+    """Check the TLS files, thresholds, faults and locustfiles before a cluster is touched; raises UsageError."""
     settings = resolved.settings
     if settings.ca_file is not None or settings.cert_file is not None:
         from confman_tui.clients.tls import TlsOptions
@@ -117,6 +117,10 @@ def check_settings(resolved: Resolved) -> None:
         from confman_tui.session.running.fault_plan import check_faults
 
         check_faults(settings)
+    if settings.locustfile_scenarios and not settings.results_only:
+        from confman_tui.load.locustfiles.process import check_locustfiles
+
+        check_locustfiles(settings)
 
 
 def _run(resolved: Resolved) -> int:
@@ -137,10 +141,6 @@ def _run(resolved: Resolved) -> int:
         write_result(results_only(settings.output_dir, as_json=settings.json))
         return errors.EXIT_OK
     check_threads(_THREADS + _THREADS_OF_CHILD * (settings.workers + settings.demo * settings.demo_nodes))
-    if settings.locustfile_scenarios:
-        from confman_tui.load.locustfiles.process import check_locustfiles
-
-        check_locustfiles(settings)
     if (
         settings.headless
         or settings.command in (CAPACITY, CLEAN, DRILL, STATUS, SWEEP)

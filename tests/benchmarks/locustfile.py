@@ -34,12 +34,13 @@ class Reader({client}):
         path = "/api/v1/namespaces/{{namespace}}/config/{{key}}".format(**random.choice(KEYS))
         self.client.get(path, name="read", headers=HEADERS)
 
-events.test_start.add_listener(lambda **_: began.append(time.monotonic()))
+events.test_start.add_listener(lambda **_: began.extend((time.monotonic(), time.process_time())))
 
 @events.test_stopping.add_listener
 def save(environment, **_):
     total = environment.stats.total
-    Path("rate").write_text(str((total.num_requests - total.num_failures) / (time.monotonic() - began[0])))
+    ok, seconds = total.num_requests - total.num_failures, time.monotonic() - began[0]
+    Path("rate").write_text(f"{{ok / seconds}} {{(time.process_time() - began[1]) / max(ok, 1) * 1e6}}")
 """
 
 
@@ -48,7 +49,9 @@ def _rate_of(command: list[str], folder: Path, **variables: str) -> float:
     done = subprocess.run(command, cwd=folder, env=os.environ | variables, capture_output=True, text=True, check=False)
     if not (folder / "rate").exists():
         raise RuntimeError(done.stderr)
-    return float((folder / "rate").read_text())
+    rate, cpu_us = map(float, (folder / "rate").read_text().split())
+    print(f"  {command[2]}: {cpu_us:.0f} µs of the users' process per request")
+    return rate
 
 
 def stock(cluster: ClusterUnderTest, file: Path, users: int, seconds: int) -> float:

@@ -17,6 +17,7 @@ from tests.support.keys import ADMIN
 from tests.support.lying_servers import LyingCluster
 from tests.support.program import HEADLESS_DEMO, StartedProgram, run
 from tests.support.terminal import SCREEN_DEMO, TerminalProgram
+from tests.support.tls_cluster import tls_cluster
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
@@ -166,6 +167,33 @@ def test_a_file_that_cannot_run_is_refused_before_any_write(text, message, tmp_p
         done = run_here(["--headless", "--nodes", cluster.nodes, "-f", "own.py"])
     assert (done.returncode, writes, len(done.stderr.splitlines())) == (2, [], 1), done.stderr
     assert message in done.stderr
+
+
+def test_both_http_users_trust_the_given_ca(tmp_path):
+    write(tmp_path, IDLE + IDLE.replace("Idle(HttpUser)", "Fast(FastHttpUser)").replace("health", "health/ready"))
+    with tls_cluster(tmp_path) as cluster:
+        done, row = headless(",".join(cluster.urls), tmp_path, "--ca-file", str(cluster.authority.file))
+    assert (done.returncode, row["error_texts"], len(by_name(row)), len(row["per_node"])) == (0, {}, 2, 3), done.stderr
+
+
+def test_a_file_that_deletes_seeded_keys_does_not_fail_the_next_scenario(tmp_path):
+    write(
+        tmp_path,
+        """
+        import json
+        class Remover(HttpUser):
+            @task
+            def remove(self):
+                for one in json.load(open(os.environ["BENCH_KEY_REGISTRY_FILE"]))[:20]:
+                    path = "/api/v1/namespaces/{namespace}/config/{key}".format(**one)
+                    self.client.delete(path, name="key", headers={"X-Api-Key": os.environ["BENCH_API_KEY"]})
+                self.environment.runner.quit()
+        """,
+    )
+    flags = ["-f", "own.py", "--scenario", "own,read-1u", "--users", "1", "--duration", "5", "--json"]
+    done = run([*HEADLESS_DEMO, *flags], tmp_path, timeout_s=LONG_S)
+    own, reads = json.loads(done.stdout)["scenarios"]
+    assert (own["writes_ok"], own["stopped_early"], reads["failures"], done.returncode) == (20, True, 0, 0), done.stderr
 
 
 def test_compare_notices_a_changed_import(node, tmp_path):

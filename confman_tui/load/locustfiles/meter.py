@@ -27,6 +27,8 @@ from confman_tui.load.workers.messages import plain
 MAX_NAMES, MAX_ERROR_TEXTS, MAX_TRACEBACKS, MAX_FRAMES = 50, 40, 10, 10
 OTHER = "(other)"
 """Replaces the names and texts beyond those limits."""
+ELSEWHERE = "elsewhere"
+"""Stands for the node of a request that went to none of the cluster's addresses."""
 _READ_METHODS = frozenset(("GET", "HEAD", "OPTIONS", "LIST", "READ"))
 _TROUBLE = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT))
 
@@ -94,7 +96,7 @@ class Meter:
         number, user = self.users.get(getcurrent(), (None, None))
         url = more.get("url") or f"{getattr(user, 'host', '')}/"
         node = "/".join(str(url).split("/", 3)[:3])
-        node = node if node in self.nodes else ""
+        node = node if node in self.nodes else ELSEWHERE
         took_ms = max(0.0, response_time or 0.0)
         counts = self._named.get(label) or self._named.setdefault(label, OperationCounts())
         failure = self._failure(exception, more.get("response"), node) if exception else None

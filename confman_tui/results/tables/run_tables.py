@@ -72,12 +72,12 @@ def run_table(result: ScenarioResult) -> Table:
         ("requests", count(outcome.requests)),
         ("reads, writes ok", f"{outcome.reads_ok:,}, {outcome.writes_ok:,}"),
         ("throughput", f"{rate(outcome.rps)} req/s"),
-        ("redirected", count(outcome.redirected)),
+        ("redirected", not outcome.named and count(outcome.redirected)),
         ("redirects took", outcome.redirect_p50_us and redirects),
         ("rate", result.rate and asked(result.rate) + last),
         ("never sent", result.rate and count(outcome.not_started), "warn" if outcome.not_started else "plain"),
         ("max send delay", result.rate and f"{outcome.schedule_lag_s * 1000:.1f} ms"),
-        ("request timeout", f"{result.request_timeout_s:g} s"),
+        ("request timeout", not outcome.named and f"{result.request_timeout_s:g} s"),
         ("note", result.note, "warn"),
     )
 

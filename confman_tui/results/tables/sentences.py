@@ -97,6 +97,8 @@ def timeout_note(result: ScenarioResult) -> str:
     if not count:
         return ""
     some = "1 request" if count == 1 else f"{count:,} requests"
+    if result.outcome.named:
+        return f"{some} timed out, by the locustfile's own limits"
     return f"{some} timed out after {result.request_timeout_s:g} s (--request-timeout)"
 
 

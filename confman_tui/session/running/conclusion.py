@@ -31,6 +31,8 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
     """
     cluster, outcome = session.cluster, run.outcome
     assert outcome is not None
+    if run.plan.workload.locustfile and outcome.writes_ok + outcome.writes_failed:
+        cluster.dataset.maybe_overwritten = True
     has_registers = await cluster.read_check.stop()
     if run.streams.name:
         session.phase(Phase.VERIFYING, run.streams.name)

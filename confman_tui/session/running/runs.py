@@ -174,6 +174,9 @@ async def _prepare(session: Session, scenario: Scenario, step: Step | None, numb
     leader = await cluster.wait_for_leader()
     if session.stopping():
         return None
+    if cluster.dataset.maybe_overwritten and scenario.write_share < 1 and not scenario.workload.locustfile:
+        session.phase(Phase.SEEDING, "again, after a locustfile")  # built-in reads check the seeded values
+        await cluster.dataset.reseed(cluster.dataset.seeded_bytes)
     if step is not None:
         if step.prepare is not None:
             await step.prepare()
@@ -212,6 +215,8 @@ async def new_run(session: Session, plan: RunPlan, step: Step | None = None, sch
     refuse_unsupported(plan, session.settings)
     await session.wait_for_workers()
     plan = await with_locustfile_loaded(session, await _with_own_keys(session, plan))
+    if plan.workload.locustfile:  # on a small machine, its import can delay the polls
+        await session.cluster.monitor.wait_until_calm(CALM_WITHIN_S, session.stopping)
     await session.cluster.watch.prepare_run()
     entries_before = await session.cluster.count_entries() or 0  # None after a stop: the run will not begin
     space = await session.cluster.dataset.space() if plan.write_share else Space()

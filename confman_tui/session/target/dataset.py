@@ -96,6 +96,8 @@ class Dataset:
         """Only the seeded pairs, while there are added ones."""
         self.seeded = False
         """Whether all of the tier's keys exist."""
+        self.maybe_overwritten = False
+        """Whether a locustfile has written since seeding, and so may have changed seeded values."""
         self.dirty = False
         """Whether the cluster may have any of this program's data."""
         self._client = client
@@ -390,7 +392,7 @@ class Dataset:
 
     async def _remove(self, namespaces: tuple[str, ...], stop: asyncio.Event) -> None:
         await self._before_removing()
-        self.seeded = False
+        self.seeded = self.maybe_overwritten = False
         await removal.remove(self._client, self._leader, namespaces, Progress(Phase.CLEANING, self._emit), stop)
         await self.remove_workload_keys(stop)
 
