@@ -54,6 +54,7 @@ from confman_tui.systems.interface import (
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
 from confman_tui.systems.plugin_system import PluginSystem, failure_text, member_list, request_of
 from confman_tui.systems.replicas import ForwardsReads
+from confman_tui.systems.signs import signs_of
 from confman_tui.systems.vitals import Vitals
 
 CLAIM_NAMESPACES: Final = tuple(map(owner_namespace, TIERS))
@@ -119,6 +120,7 @@ class ConfmanClient:
         )
         self.headers_instead_of = self._exchange.headers_instead_of
         self._short = short_names(nodes)
+        self._members_denied = False
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -307,13 +309,21 @@ class ConfmanClient:
             return None
         if isinstance(system := self.system, PluginSystem):
             return await self.run_steps(node, system.plugin.members, lambda found: member_list(found, len(self.nodes)))
-        answer = await self.invoke(node, self.system.members_request, bounds.HEALTH_BYTES)
+        in_status = signs.members_in_status if (signs := signs_of(self.system)) else None
+        parse_list: Callable[[bytes], MemberList]
+        request, parse_list = self.system.members_request, self.system.members
+        if in_status is not None and self._members_denied:
+            request, parse_list = self.system.status_request, in_status
+        answer = await self.invoke(node, request, bounds.HEALTH_BYTES)
         if answer.outcome.meaning is Meaning.FORBIDDEN:
+            if in_status is not None and parse_list is not in_status:
+                self._members_denied = True  # for good, since a server may log each denied request
+                return await self.members(node)
             raise KeyReadOnlyError(f"{answer.outcome.text}: it needs {self.system.members_permission}")
         if answer.outcome.meaning is not Meaning.DONE:
             raise self._error_of(answer)
         with _naming_in_errors(node, self.system):
-            listed = self.system.members(answer.body)
+            listed = parse_list(answer.body)
         if len(listed.members) > MAX_MEMBERS or not any(member.voter for member in listed.members):
             raise RejectedError(f"{node} lists no voter, or more than {MAX_MEMBERS} members")
         return listed

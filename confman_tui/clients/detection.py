@@ -5,13 +5,16 @@ from __future__ import annotations
 import asyncio
 import ssl
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
+from itertools import product
 
 from confman_tui.clients.api import NotConfmanError, UnreachableError
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, System
+from confman_tui.systems.signs import signs_of
 
 WITHIN_S = 1.0
 """A node without an answer for this long is silent."""
@@ -53,11 +56,25 @@ async def find_system(
     # A node that was late with one answer may still be known by it.
     other = next(((node, answers) for node, answers in foreign.items() if len(answers) == len(systems)), None)
     if other is None:
-        return None
+        return await _without_status(list(foreign), tls, systems)
     node, answers = other
     titles = " nor ".join(system.facts.title for system in systems)
     is_none = f"is neither {titles}" if len(systems) > 1 else f"is not {titles}"
     raise ClusterError(f"{node} {is_none}: {'; '.join(answers)}")
+
+
+async def _without_status(nodes: Sequence[str], tls: ssl.SSLContext | None, among: Sequence[System]) -> Found | None:
+    """Recognize a node whose status request hangs, as it does with its disk, by a request that needs no disk."""
+    for system, node in product(among, nodes):
+        if (signs := signs_of(system)) is None or signs.responds is None:
+            continue
+        access = Access(SYSTEMS.reference_to(system))
+        async with ConfmanClient("", tls=tls, timeout_s=WITHIN_S, light=True, access=access) as client:
+            with suppress(ClusterError):
+                response = await client.invoke(node, signs.responds.request)
+                if signs.responds.holds(response.status, response.body):
+                    return Found(system)
+    return None
 
 
 async def _version(client: ConfmanClient, node: str) -> tuple[str, str | None, str]:

@@ -7,9 +7,11 @@ from collections.abc import Iterator
 
 from confman_tui.cluster.attribution import SLACK_S
 from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState, Poll
 from confman_tui.faults.lifecycle import Change, FaultCycle, Limits
 from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, LINKS, ONE_WAY, PARTIAL, UNDONE_BY, FaultKind
+from confman_tui.systems.vitals import HealthLimits
 
 BY_OTHERS = "someone else"
 """`Fault.by` of an early return: a supervisor such as systemd, or an operator."""
@@ -22,8 +24,18 @@ _DEAF = (FaultKind.ISOLATE, FaultKind.DEAFEN)
 class FaultLog:
     """Implements `InjectedFaults`. Changed on the session's loop; other threads may read it."""
 
-    def __init__(self, view: ClusterView, limits: Limits | None = None, *, links_in_process: bool = True) -> None:
-        """``links_in_process``: whether link faults end with a node's process, as on the demo cluster."""
+    def __init__(
+        self,
+        view: ClusterView,
+        limits: Limits | None = None,
+        *,
+        links_in_process: bool = True,
+        health: HealthTracker | None = None,
+    ) -> None:
+        """``links_in_process``: whether link faults end with a node's process, as on the demo cluster. ``health``
+        has the evidence about the members; without it there is only the view."""
+        self.health = health or HealthTracker(HealthLimits())
+        self.health.cut_links = lambda: [(one.node, one.fault.peer) for one in self.open() if one.fault.peer]
         self.view = view
         """The latest view."""
         self.cycles: list[FaultCycle] = []
@@ -109,7 +121,7 @@ class FaultLog:
     def member_name(self, node: str) -> str:
         """A node's name in the cluster's member list; empty if it is not in there."""
         member = self.view.membership.member(node)
-        return member.name if member is not None and self.view.membership.reported else ""
+        return member.name if member and self.view.membership.reported and member.name != member.raft_id else ""
 
     def observed(self) -> list[Fault]:
         """The faults that took effect, at their observed times, and what ended them; in order."""

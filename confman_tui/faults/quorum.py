@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from itertools import combinations
+
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.caught_up import why_behind
+from confman_tui.cluster.health.assessment import spare_failures
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import NO_ANSWER_STATES
+from confman_tui.core.quorum import quorum_of
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.settings.fault_kinds import AWAY, DONE, FaultKind
 
@@ -47,18 +53,46 @@ def why_never_safe(membership: Membership, what: str) -> str:
 
 
 def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
-    """Why this fault would leave no quorum, as a clause; empty if it is safe. A voter that we can't observe may be
-    down, so it does not count."""
-    membership, missing = log.view.membership, unavailable(log)
+    """Why this fault may leave no quorum, as a clause; empty if it is safe."""
     already_away = any(cycle.fault.kind in AWAY for cycle in log.standing(node))
-    if kind not in AWAY or already_away or not membership.votes([node]):
+    if kind not in AWAY or already_away or not log.view.membership.votes([node]):
         return ""
-    left = membership.votes(url for url in membership.endpoints if url != node and url not in missing)
-    if left >= membership.quorum:
+    return risk_of_losing(log.health.assess(log.view), node, unavailable(log))
+
+
+def risk_of_losing(health: ClusterHealth, endpoint: str, missing: Mapping[str, str]) -> str:
+    """Return why the voters that remain without one are not observed to be a working quorum; empty if they are.
+
+    Args:
+        health: with the evidence.
+        endpoint: of that voter.
+        missing: see `unavailable`.
+    """
+    if health.contradictions:
+        return health.contradictions[0].text
+    others = [member for member in health.members if member.endpoint != endpoint]
+    names = short_names(member.endpoint for member in health.members if member.endpoint)
+    states = {member.name: _why_unreliable(member, missing) for member in others}
+    left = [member for member in others if not states[member.name]]
+    lost = {member.name for member in health.members} - {member.name for member in left}
+    if spare_failures(health.members, lost) >= 0:
         return ""
-    names = short_names(membership.endpoints)
-    states = {url: "not a voter" for url in membership.endpoints if not membership.votes([url])} | missing
-    causes = [f"{names[url]} is {state}" for url, state in states.items() if url != node]
-    causes += [f"{one.name} is not in --nodes, so it may be down" for one in membership.unlisted if one.voter]
-    text = f"only {left} of {len(membership.voters)} voters would be left, and a quorum needs {membership.quorum}"
+    labels = {member.name: names.get(member.endpoint or "", member.name) for member in others}
+    causes = [f"{labels[name]} is {state}" for name, state in states.items() if state]
+    for one, other in combinations(left, 2):
+        link = f"the link between {labels[one.name]} and {labels[other.name]}"
+        if other.name in one.evidence.cut_from or one.name in other.evidence.cut_from:
+            causes.append(f"{link} is down")
+        elif other.name in one.evidence.unconfirmed_links or one.name in other.evidence.unconfirmed_links:
+            causes.append(f"{link} is not observed to work")
+    voters = sum(member.voter for member in health.members)
+    text = f"only {len(left)} of {voters} voters would be left, and a quorum needs {quorum_of(voters)}"
+    if len(left) >= quorum_of(voters):
+        text = f"no {quorum_of(voters)} of the {len(left)} voters that would be left reach each other"
     return f"{text} ({'; '.join(causes)})" if causes else text
+
+
+def _why_unreliable(member: MemberHealth, missing: Mapping[str, str]) -> str:
+    if member.endpoint is None:
+        return "not in --nodes, so it may be down" if member.voter else "not a voter"
+    return missing.get(member.endpoint) or (member.shortfall if member.voter else "not a voter")

@@ -306,13 +306,24 @@ def _round(ended: DrillRound, name: Name, now: float) -> EventLine:
     return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if ended.no_return else Level.INFO)
 
 
+_REPORTED_OTHERWISE = (
+    Problem.NO_QUORUM,
+    Problem.NO_LEADER,
+    Problem.MEMBER_DOWN,
+    Problem.MEMBER_NOT_READY,
+    Problem.MIXED_VERSIONS,
+    Problem.EVEN_VOTERS,
+    Problem.NOT_OBSERVED,
+    Problem.MEMBERSHIP_UNKNOWN,
+)
+
+
 def _health(event: HealthChanged) -> EventLine | None:
     """The findings that no other event reports."""
     unlisted = {member.name for member in event.health.members if member.endpoint is None}
 
     def logged(finding: HealthFinding) -> bool:
-        kinds = (Problem.ALARM, Problem.QUOTA, Problem.SLOW_FSYNC, Problem.LAG, Problem.NO_METRICS)
-        return finding.kind in kinds or finding.subject in unlisted
+        return finding.kind not in _REPORTED_OTHERWISE or finding.subject in unlisted
 
     raised = list(filter(logged, event.raised))
     texts = [f"{'; '.join(finding.text for finding in raised)}. {raised[0].advice}"] if raised else []

@@ -47,6 +47,6 @@ SIGNS: Final = Signs(
         Request("GET", "/v1/catalog/node/bench-health-check?consistent"),
         lambda code, _: {200: True, 500: False}.get(code),
     ),
-    responds=Sign(Request("GET", "/v1/status/leader"), lambda code, _: code == 200),
+    responds=Sign(Request("GET", "/v1/status/leader"), lambda code, body: code == 200 and body.startswith(b'"')),
     members_in_status=_servers_in_status,
 )

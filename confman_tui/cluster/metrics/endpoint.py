@@ -19,7 +19,12 @@ from confman_tui.settings.values import host_port
 
 _PREFIX = "confman_tui"
 _MEMBER_GAUGES: dict[str, tuple[str, Callable[[MemberHealth], float | None]]] = {
-    "up": ("Whether the member is up", lambda one: None if one.role is Role.UNKNOWN else one.role is not Role.DOWN),
+    "up": (
+        "Whether the member is up",
+        lambda one: (
+            None if one.role is Role.UNKNOWN else one.role is not Role.DOWN and one.evidence.responds is not False
+        ),
+    ),
     "voter": ("Whether the member votes", lambda one: one.voter),
     "lag_entries": ("Committed entries that the member has not applied", lambda one: one.lag_entries),
     "db_size_bytes": ("Size of the member's database file", lambda one: one.db_bytes),

@@ -148,7 +148,7 @@ class Connection:
         make_client = partial(KeyByKeyClient, written) if written else partial(ConfmanClient)
         asking = partial(make_client, self.secret, nodes=nodes, tls=context_for(nodes, options), access=access)
         self.client = asking(timeout_s=max(ASK_TIMEOUT_S, timeout_s))
-        self._data_client = asking(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
+        self.data_client = asking(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
         watching = ObserverOptions(
             nodes,
             self.secret,
@@ -168,13 +168,13 @@ class Connection:
         if written is not None:
             self.monitor.book.on_writes, written.flush = written.add_all, partial(self.monitor.book.settle, wait=True)
             self.monitor.register_listeners.append(lambda operation: written.add_all([operation]))
-        for client in (self.client, self._data_client):
+        for client in (self.client, self.data_client):
             client.know_others(self.monitor.machine.names.others)
         self.watch = GeneratorWatch(self._cpu_meter(), self.monitor.take_loop_lag, emit, clock=clock)
         self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock)
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
         self.dataset = (ExistingData if settings.read_only else Dataset)(
-            settings, self._data_client, self.monitor, emit, stop, clock, ending
+            settings, self.data_client, self.monitor, emit, stop, clock, ending
         )
 
     @property
@@ -222,7 +222,7 @@ class Connection:
         monitor, clock, demo = self.monitor, self._clock, self.demo
         means = self._means = FaultMeans.of(vars(self._settings), demo=demo is not None)
         limits = Limits(self._settings.wait_s, monitor.facts.longest_election_timeout_s)
-        log = FaultLog(monitor.view, limits, links_in_process=means.demo)
+        log = FaultLog(monitor.view, limits, links_in_process=means.demo, health=monitor.health.tracker)
         if demo is not None:
             return FaultInjector(log, demo, means, ended=lambda: demo.ended, clock=clock)
         logs = paths.needed_folder(paths.state_dir())
@@ -414,7 +414,7 @@ class Connection:
         await self.monitor.stop()
         self.dataset.close()
         await self.client.aclose()
-        await self._data_client.aclose()
+        await self.data_client.aclose()
         if self.demo is not None:
             await asyncio.to_thread(self.demo.stop)
 

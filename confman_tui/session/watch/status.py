@@ -16,6 +16,7 @@ from confman_tui.results.tables.health_tables import findings_table, health_head
 from confman_tui.session.session import Session
 from confman_tui.session.target.connect_errors import ignored_variables, why_no_leader
 from confman_tui.session.target.connection import Connection
+from confman_tui.session.watch.data_hashes import with_data_compared
 from confman_tui.session.watch.unlisted import UnlistedMembers
 
 MIN_S = 0.3
@@ -60,7 +61,8 @@ async def _observe(session: Session, cluster: Connection) -> ClusterHealth:
 
     await monitor.wait_for(complete, 2 * SETTLE_S + 4 * settings.poll_timeout_s)
     await UnlistedMembers().check(cluster)
-    return await monitor.settled_health(lambda: session.interrupted)
+    health = await monitor.settled_health(lambda: session.interrupted)
+    return health if session.interrupted else await with_data_compared(cluster, health, asked=settings.compare_data)
 
 
 def status_text(health: ClusterHealth, width: int) -> str:

@@ -1,4 +1,4 @@
-"""The command ``watch``: how long it watches, and who else may read what it sees."""
+"""The commands ``watch`` and ``status``: for how long and how closely they look, and who else may read it."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import WATCH, setting
+from confman_tui.settings.setting import STATUS, WATCH, setting
 
 _option = partial(setting, "watching")
 
@@ -30,3 +30,9 @@ class WatchOptions:
         values.address(0),
     )
     """None: not served."""
+    compare_data: bool = _option(
+        "--compare-data",
+        frozenset({STATUS}),
+        "compare hashes of etcd's data even if the database has 100 MB or more; each member reads all of it",
+        flag_only=True,
+    )

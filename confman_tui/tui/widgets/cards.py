@@ -195,8 +195,14 @@ def _vitals(frame: Frame, node: str, look: Look) -> list[Part]:
     }
     if Problem.QUOTA in problems:
         texts[Problem.QUOTA] = f"db {member.quota_share:.0%} full"
+    evidence = member.evidence
+    signs = (
+        evidence.conflict[0].replace("_", " ") if evidence.conflict else "",
+        "stalled" * (Problem.MEMBER_STALLED in problems),
+        f"cut from {', '.join(evidence.cut_from)}" * bool(evidence.cut_from),
+    )
     return [
-        *(Part(alarm, f"bold {look.alarm}") for alarm in member.alarms or ()),
+        *(Part(alarm, f"bold {look.alarm}") for alarm in (*(member.alarms or ()), *filter(None, signs))),
         *(
             Part(f"▲ {text}", look.warn) if kind in problems else Part(text, look.text, 3)
             for kind, text in texts.items()

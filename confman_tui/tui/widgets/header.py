@@ -56,8 +56,10 @@ def _health(health: ClusterHealth | None, look: Look) -> list[Part]:
 
 
 def _blocked(health: ClusterHealth, look: Look) -> Part | None:
-    """An alarm that blocks writes, which a leader's presence must not hide."""
-    if health.state is not Health.UNAVAILABLE or health.findings[0].kind is not Problem.ALARM:
+    """A critical finding that a leader's presence must not hide."""
+    if health.state is not Health.UNAVAILABLE or health.findings[0].kind in (Problem.NO_LEADER, Problem.NO_QUORUM):
         return None
+    if (kind := health.findings[0].kind) is not Problem.ALARM:
+        return Part(f" ✕ {kind.replace('_', ' ').upper()} ", look.pill(look.alarm))
     alarms = ", ".join(health.alarms)
     return Part(f" ✕ WRITES BLOCKED: {alarms} alarm ", look.pill(look.alarm), 0, f" ✕ {alarms} ", 0)
