@@ -274,6 +274,7 @@ class Facts:
     limits: HealthLimits = field(default_factory=HealthLimits)
     transfers_leadership: bool = False
     """Whether a leader can hand over to a follower, on request or when it shuts down."""
+    lists_keys: bool = True
     is_plugin: bool = False
     """Whether it is a `confman_tui.plugin.Plugin`, for which not even a 200 is assumed to be a success."""
 

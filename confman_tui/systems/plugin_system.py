@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import json
+import sys
 import traceback
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
@@ -54,9 +55,10 @@ def failure_text(error: BaseException) -> str:
     """Describe an exception from a plug-in in one line, with the innermost place in the plug-in's own code."""
     if isinstance(error, public.PluginError):
         return line(str(error), 200)
-    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
-    own = [frame for frame in frames if not frame.f_globals.get("__name__", "").startswith(("confman_tui.", "json"))]
-    place = next((f" ({frame.f_code.co_filename}, line {frame.f_lineno})" for frame in reversed(own)), "")
+    place = ""
+    for frame, number in traceback.walk_tb(error.__traceback__):
+        if frame.f_globals.get("__name__", "").partition(".")[0] not in ("confman_tui", *sys.stdlib_module_names):
+            place = f" ({frame.f_code.co_filename}, line {number})"
     return f"{type(error).__name__}: {line(str(error), 120)}{place}"
 
 
@@ -126,6 +128,7 @@ class PluginSystem:
             longest_election_timeout_s=float(plugin.election_timeout_s),
             advice=dict.fromkeys(UNKNOWN_CLIENT, advice),
             is_plugin=True,
+            lists_keys=plugin.supports("keys"),
         )
         series = {key: (Series(one, ms=1000.0 if "_seconds" in one else 1.0),) for key, one in plugin.metrics.items()}
         self.metrics = Metrics(plugin.metrics_path, series)

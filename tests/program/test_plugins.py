@@ -28,6 +28,7 @@ def test_a_worker_uses_the_options_and_nothing_is_left_without_a_listing(store, 
         assert row["failures"] == 0
         assert row["verification"]["checked"] >= row["writes_ok"] > 0
     assert store.data == ONLY_MINE
+    assert "can't list keys" in done.stderr
 
     (tmp_path / "store.py").unlink()
     for command in (["runs", "show", "last"], ["check", "last"], ["report", "last"]):

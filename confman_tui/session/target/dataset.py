@@ -208,6 +208,10 @@ class Dataset:
     async def announce_leftovers(self) -> None:
         """Report data of others and of earlier runs, once, before seeding."""
         mine = self._lease.namespace if self._lease is not None else ""
+        if not (facts := self._client.system.facts).lists_keys:
+            text = f"{facts.title} can't list keys: leftovers and benchmarks on other machines are not checked"
+            self._emit(NoticeGiven(Level.INFO, text, self._clock()))
+            return
         seen = await self.survey(claimed_elsewhere=False)
         if seen.others:
             text = f"the cluster holds {seen.others} of others; the benchmark writes under bench-{self.tier.name}-…"

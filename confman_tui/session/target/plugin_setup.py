@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from confman_tui.clients.api import RETRYABLE
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.plugin import PluginError, Steps
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import CLEAN, MONITORING
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import System
-from confman_tui.systems.plugin_system import PluginSystem
+from confman_tui.systems.plugin_system import PluginSystem, failure_text
 from confman_tui.systems.registry import reference
 
 _RETRY_S = 0.25
@@ -26,7 +27,7 @@ def configured_system(name: str, settings: Settings) -> System:
         title = system.facts.title
         if settings.namespaces:
             raise UsageError(f"--namespace is not available for {title}: only keys that begin with bench- are read")
-        if (settings.command == CLEAN or settings.no_cleanup) and not system.plugin.supports("keys"):
+        if (settings.command == CLEAN or settings.no_cleanup) and not system.facts.lists_keys:
             asked = "--no-cleanup" if settings.no_cleanup else CLEAN
             raise UsageError(f"{asked} needs a plug-in with `keys`: without it, {title}'s leftovers can't be found")
     return system
@@ -40,11 +41,18 @@ async def run_setup(client: ConfmanClient, nodes: Sequence[str], settings: Setti
     system, writing = client.system, settings.command not in MONITORING
     if not isinstance(system, PluginSystem) or not system.plugin.supports("setup"):
         return {}
+
+    def steps() -> Steps[Mapping[str, object] | PluginError | None]:
+        try:
+            return (yield from system.plugin.setup(writing))
+        except PluginError as error:
+            return error
+
     deadline = now() + settings.wait_s
     while True:
         for node in nodes:
             try:
-                return await client.run_steps(node, lambda: system.plugin.setup(writing), _options)
+                return await client.run_steps(node, steps, _options)
             except ClusterError as error:
                 if writing and (not isinstance(error, RETRYABLE) or (node == nodes[-1] and now() > deadline)):
                     raise
@@ -53,5 +61,7 @@ async def run_setup(client: ConfmanClient, nodes: Sequence[str], settings: Setti
         await asyncio.sleep(_RETRY_S)
 
 
-def _options(detected: dict[str, object] | None) -> dict[str, str]:
+def _options(detected: Mapping[str, object] | PluginError | None) -> dict[str, str]:
+    if isinstance(detected, PluginError):
+        raise UsageError(failure_text(detected))
     return {key: str(value) for key, value in (detected or {}).items()}
