@@ -30,6 +30,7 @@ ALL: dict[str, tuple[list[str], list[str]]] = {
     "graph_cost": ([], []),
     "replay": ([], ["--seconds", "600", "--seeks", "5"]),
     "demo_cluster": ([], []),
+    "relay_cost": ([], ["--repeat", "1", "--seconds", "2"]),
     "streams": ([], ["--count", "3", "--seconds", "1"]),
     "workload_scaling": ([], ["--keys", "500"]),
     "protocols": ([], ["--repeat", "1", "--seconds", "2"]),

@@ -134,5 +134,5 @@ def cluster_under_test(nodes: Sequence[str] = (), system: str = "confman") -> It
     with EtcdCluster() if system == ETCD.facts.name else DemoCluster(ports="auto") as demo:
         if not demo.wait_ready(20):
             raise RuntimeError("the cluster was not ready within 20 s")
-        kind = "embedded" if system == "confman" else system
+        kind = "demo" if system == "confman" else system
         yield ClusterUnderTest(demo.urls, ADMIN, kind, _pids_of(demo.urls), system)

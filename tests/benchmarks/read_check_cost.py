@@ -3,7 +3,7 @@ for others.
 
     python -m tests.benchmarks.read_check_cost [--rounds 60] [--nodes URL,… --scenario read-10u]
 
-In each round both have their 3 s, in random order (`within_run` says why). Without ``--nodes``, the embedded cluster is
+In each round both have their 3 s, in random order (`within_run` says why). Without ``--nodes``, the demo cluster is
 asked; others are listed with the entry first, their key is taken from CONFMAN_BENCH_API_KEY.
 """
 
@@ -56,7 +56,7 @@ def run(cluster: ClusterUnderTest, scenario: str, rounds: int, folder: Path) -> 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=60)
-    parser.add_argument("--nodes", default="", help="URLs, the entry first (default: the embedded cluster)")
+    parser.add_argument("--nodes", default="", help="URLs, the entry first (default: the demo cluster)")
     parser.add_argument("--scenario", default="read-10u", choices=[scenario.name for scenario in CATALOGUE])
     arguments = parser.parse_args()
     with (

@@ -5,7 +5,7 @@
 
 `observer_effect` asks what the program costs the load that it makes; its server costs nothing and so can't show what
 polls and probe writes cost a cluster. This one can: its nodes do for each of them what a cluster does. Without
-``--nodes`` it starts the embedded cluster, with ``--system etcd`` three nodes of the ``etcd`` on the PATH; a key for
+``--nodes`` it starts the demo cluster, with ``--system etcd`` three nodes of the ``etcd`` on the PATH; a key for
 others is taken from CONFMAN_BENCH_API_KEY (default: Confman's development key). ``--nodes`` are listed with the entry
 first.
 
@@ -46,7 +46,7 @@ from tests.benchmarks.watch_sides import DEFAULT_SIDES, SIDES, Figures, Length, 
 
 SCENARIOS = ("read-1u", "read-10u", "write-1u", "write-10u", "mixed-10u")
 BOUNDS = {
-    "embedded": {"headless": (0.97, 1.10), "screen": (0.95, 1.15), "writes": (0.97, 1.15)},
+    "demo": {"headless": (0.97, 1.10), "screen": (0.95, 1.15), "writes": (0.97, 1.15)},
     "etcd": {"headless": (0.97, 1.10), "screen": (0.95, 1.15), "writes": (0.97, 1.15)},
     # a cluster of servers that share the cores with the load: the noise is larger
     "given": {"headless": (0.93, 1.20), "screen": (0.90, 1.20), "writes": (0.97, 1.15)},
@@ -163,7 +163,7 @@ def _chosen(parser: argparse.ArgumentParser, flag: str, text: str, allowed: Sequ
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--nodes", default="", help="URLs, the entry first (default: the embedded cluster)")
+    parser.add_argument("--nodes", default="", help="URLs, the entry first (default: the demo cluster)")
     parser.add_argument("--system", choices=("confman", "etcd"), default="confman")
     parser.add_argument("--repeat", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=4, help="of each run that count")

@@ -81,7 +81,8 @@ def test_a_partition_cuts_one_link_and_an_isolation_all():
 
 
 async def write_steadily(urls, acknowledged, stop):
-    """Send puts to the members in turn, at a fixed rate and each on a new connection, and note when they succeed."""
+    """Send puts to the members in turn, at a fixed rate and each on a new connection, and note each success with its
+    time and term."""
 
     async def put(url):
         with contextlib.suppress(OSError):
@@ -89,8 +90,9 @@ async def write_steadily(urls, acknowledged, stop):
                 reader, writer = await asyncio.open_connection(urlsplit(url).hostname, urlsplit(url).port)
                 with contextlib.closing(writer):
                     writer.write(f"POST /v3/kv/put HTTP/1.0\r\nContent-Length: {len(PUT)}\r\n\r\n{PUT}".encode())
-                    if b" 200 " in await reader.readline():
-                        acknowledged.append(time.monotonic())
+                    head, _, body = (await reader.read()).partition(b"\r\n\r\n")
+                    if head.startswith(b"HTTP/1.0 200"):
+                        acknowledged.append((time.monotonic(), int(json.loads(body)["header"]["raft_term"])))
 
     async with asyncio.TaskGroup() as tasks:
         for url in itertools.takewhile(lambda _: not stop.is_set(), itertools.cycle(urls)):
@@ -109,13 +111,15 @@ def test_ten_isolation_rounds_agree_with_an_independent_writer(tmp_path):
         finally:
             stop.set()
             writer.join()
-    gaps = [after - before for before, after in itertools.pairwise(acknowledged) if after - before > 0.5]
+    steps = [(end - start, new > old) for (start, old), (end, new) in itertools.pairwise(acknowledged)]
+    gaps = [seconds for seconds, elected in steps if elected]
+    print("longest gap within a term:", max(seconds for seconds, elected in steps if not elected))
     for election, gap in zip(result.elections, gaps, strict=False):
         print(f"{election.cause}: {election.write_downtime_s} ± {election.uncertainty_s} s, independent {gap:.3f} s")
     assert result.passed, result.summary
     assert result.json["verification"]["acknowledged"] > result.json["verification"]["lost"] == 0
     assert [election.cause for election in result.elections] == ["injected"] * 10
     # The gap includes a wait for the next write at each end, and every third write goes to the old leader.
-    overshoot_s = 3 * statistics.median(after - before for before, after in itertools.pairwise(acknowledged))
+    overshoot_s = 3 * statistics.median(seconds for seconds, _ in steps)
     for election, gap in zip(result.elections, gaps, strict=True):
         assert gap - overshoot_s - election.uncertainty_s <= election.write_downtime_s <= gap + election.uncertainty_s

@@ -170,7 +170,7 @@ if "confman_tui.demo.node" in sys.orig_argv:
 """A node ignores the request to end: the program waits for it, and then kills it."""
 
 
-def test_the_second_ends_the_embedded_cluster(tmp_path):
+def test_the_second_ends_the_demo_cluster(tmp_path):
     first = tmp_path / "kept"
     first.mkdir()
     (first / "sitecustomize.py").write_text(DEAF)

@@ -1,4 +1,4 @@
-"""The soak on the embedded cluster; half an hour, or what SOAK_SECONDS says.
+"""The soak on the demo cluster; half an hour, or what SOAK_SECONDS says.
 
     SOAK_SECONDS=120 pytest -s -n0 -m slow tests/program/test_soak.py
 

@@ -2,7 +2,7 @@
 
     SOAK_SECONDS=120 CONFMAN_REAL_CLUSTER=PROGRAM pytest -s -n0 -m 'slow and real' tests/real/test_soak_real.py
 
-As on the embedded cluster (`tests/program/test_soak.py`), with two differences. Nodes are paused, and never killed: a
+As on the demo cluster (`tests/program/test_soak.py`), with two differences. Nodes are paused, and never killed: a
 Confman of February 2026 that is killed after its first snapshot (300 entries, which seeding and some seconds of load
 write) ends at each start with "State machine is not restored" and never comes back. And only the program's memory is
 judged: that of the nodes is printed, but how .NET keeps its heap is not this program's business.

@@ -1,4 +1,4 @@
-"""An embedded cluster of the test's own, with a leader."""
+"""A demo cluster of the test's own, with a leader."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""An embedded cluster whose nodes speak TLS, behind a CA of the test's own."""
+"""A demo cluster whose nodes speak TLS, behind a CA of the test's own."""
 
 from __future__ import annotations
 

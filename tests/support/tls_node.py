@@ -1,4 +1,4 @@
-"""A node of the embedded cluster that speaks TLS, as a process. Its last argument is its certificate with its key, PEM.
+"""A node of the demo cluster that speaks TLS, as a process. Its last argument is its certificate with its key, PEM.
 
 Started by `tests.support.tls_cluster` only.
 """

@@ -80,6 +80,9 @@ _PROPERTIES: dict[Role, dict[str, _Property]] = {
         "nodes": lambda run: f"{len(run.cluster.nodes)}" if run.cluster.nodes else None,
         "fsync": lambda run: _on_off(run.cluster.fsync),
         "election timeout": lambda run: "{}-{} ms".format(*ms) if (ms := run.cluster.election_timeout_ms) else None,
+        "heartbeat": lambda run: f"{run.cluster.heartbeat_ms} ms" if run.cluster.heartbeat_ms else None,
+        "round-trip time": lambda run: f"{run.cluster.rtt_ms} ms" if run.cluster.demo else None,
+        "relay": lambda run: _on_off(run.cluster.relay) if run.cluster.demo else None,
     },
     Role.BUILD: {
         "server version": lambda run: run.cluster.server_version or None,
