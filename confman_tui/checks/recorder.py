@@ -84,7 +84,7 @@ class HistoryRecorder:
         if acks and self._times is not None:
             self._times.set_acknowledged(*acks[-1][:2])
         for one in writes if len(acks) < len(writes) else ():
-            if one.outcome is WriteOutcome.NOT_SENT:
+            if one.outcome is WriteOutcome.NOT_SENT or one.rejected:
                 self.stream.withdraw(one.start)
             elif one.outcome not in _SERVED:
                 self.stream.evidence.failed(one.start, one.node)

@@ -32,9 +32,9 @@ given up, however regularly its bytes come."""
 def entry_bytes(value_bytes: int) -> int:
     """Bound of an answer with one entry, by the size of its value in bytes.
 
-    In JSON Confman (.NET) writes a + as ``\\u002B``, and one of 64 characters of base64 is a +: 8 % more.
+    etcd and Consul return it as base64, which is a third more. Confman's escapes add less.
     """
-    return value_bytes + value_bytes // 8 + PROBLEM_BYTES
+    return value_bytes + value_bytes // 3 + PROBLEM_BYTES
 
 
 def time_for(size_bytes: int) -> float:

@@ -10,7 +10,7 @@ import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager, contextmanager, suppress
-from dataclasses import replace
+from dataclasses import astuple, replace
 from typing import Any, Final, TypeVar
 
 import httpx
@@ -39,6 +39,7 @@ from confman_tui.plugin import Response, Steps
 from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, namespaces_of, owner_namespace, workload_namespaces
 from confman_tui.settings.values import MAX_PAYLOAD
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
+from confman_tui.systems.cas import LimitsValues
 from confman_tui.systems.interface import (
     BATCH_BYTES,
     BATCH_ENTRIES,
@@ -107,6 +108,7 @@ class ConfmanClient:
         """
         self.concurrency = concurrency
         self.system = SYSTEMS[access.system]
+        self._max_batch = BATCH_ENTRIES
         self._consistency = access.consistency
         self._exchange = Exchange(
             access,
@@ -156,9 +158,14 @@ class ConfmanClient:
 
     # Namespaces
 
-    async def list_namespaces(self, node: str) -> list[Namespace]:
+    async def list_namespaces(self, node: str, among: Sequence[str] = OUR_NAMESPACES) -> list[Namespace]:
         """All namespaces of the cluster; those of this program that have entries, where the system has none."""
-        return await self._kept(node, self.system.namespaces(OUR_NAMESPACES))
+        try:
+            return await self._kept(node, self.system.namespaces(among))
+        except RejectedError:  # as etcd does with a lowered --max-txn-ops
+            if not (half := len(among) // 2) or not isinstance(self.system, LimitsValues):
+                raise
+        return [*await self.list_namespaces(node, among[:half]), *await self.list_namespaces(node, among[half:])]
 
     async def put_namespace(
         self, node: str, namespace: str, description: str | None = None, owner: str | None = None
@@ -244,10 +251,18 @@ class ConfmanClient:
         await self._ask(node, self._put(namespace, key, value)[0])
 
     async def put_entries(self, node: str, entries: Sequence[Entry]) -> None:
-        """Write up to `batch_size` entries, without waiting for a turn. Raises as `put_entry` does."""
-        first, *others = entries
-        together = self.system.batch(entries) if others else None
-        await self._ask(node, together or self._put(first.namespace, first.key, first.value)[0], bulk=True)
+        """Write up to `batch_size` entries, without waiting for a turn, and in smaller batches once the server has
+        rejected one. Raises as `put_entry` does."""
+        while entries:
+            some = entries[: self._max_batch]
+            together = self.system.batch(some) if len(some) > 1 else None
+            try:
+                await self._ask(node, together or self._put(*astuple(some[0]))[0], bulk=True)
+                entries = entries[len(some) :]
+            except RejectedError:
+                if together is None:
+                    raise
+                self._max_batch = min(self._max_batch, len(some) // 2)
 
     def batch_size(self, value_bytes: int) -> int:
         """How many entries with values of this size one request takes."""

@@ -68,6 +68,8 @@ class Operation(Struct, frozen=True, array_like=True, gc=False):
     """Number of the user, reader or watcher."""
     revision: Annotated[int, Meta(ge=-(1 << 63), le=(1 << 63) - 1)] = 0
     """A second number that depends on the kind: a revision, the value that a CAS expects, a TTL."""
+    rejected: bool = False
+    """Whether the request itself was wrong, which says nothing about the cluster's availability. Not logged."""
 
     @property
     def ok(self) -> bool:

@@ -30,9 +30,9 @@ _EXPLAINED = (Cause.OTHER, Cause.ERROR_STATUS, Cause.THIS_MACHINE, *_OF_MEANING.
 class RequestFailure(Exception):
     """One failed request, in the form Locust's statistics receive: its ``repr`` is the row's text."""
 
-    __slots__ = ("cause", "did_not_happen", "text")
+    __slots__ = ("cause", "did_not_happen", "rejected", "text")
 
-    def __init__(self, cause: Cause, detail: str = "", *, did_not_happen: bool = False) -> None:
+    def __init__(self, cause: Cause, detail: str = "", *, did_not_happen: bool = False, rejected: bool = False) -> None:
         super().__init__(cause, detail)
         self.cause = cause
         self.text = f"{CAUSE_WORDS[cause]}: {detail}" if detail else CAUSE_WORDS[cause]
@@ -41,6 +41,8 @@ class RequestFailure(Exception):
             self.text = detail
         self.did_not_happen = did_not_happen
         """True when the request was certainly not carried out."""
+        self.rejected = rejected
+        """True when the request itself was wrong, such as too large."""
 
     def __repr__(self) -> str:
         return self.text if self.cause in _EXPLAINED else CAUSE_WORDS[self.cause]
@@ -72,7 +74,9 @@ def of_outcome(status: int, outcome: Outcome, node: str, *, grpc: bool = False) 
             failure.text = f"503 {failure.text}"  # as files have always had it
         return failure
     words = f"{status} from {node}: {text}" if text else f"{status} from {node}"
-    return RequestFailure(Cause.ERROR_STATUS, words, did_not_happen=not_done)
+    return RequestFailure(
+        Cause.ERROR_STATUS, words, did_not_happen=not_done, rejected=not_done and meaning is Meaning.REJECTED
+    )
 
 
 def _of_grpc(error: GrpcError) -> RequestFailure:

@@ -241,6 +241,7 @@ class ConfmanUser(FastHttpUser):
                     due,
                     self.number,
                     asked.revision,
+                    failure is not None and failure.rejected,
                 )
             )
         self.client.request_event.fire(
