@@ -158,14 +158,17 @@ class ConfmanClient:
 
     # Namespaces
 
-    async def list_namespaces(self, node: str, among: Sequence[str] = OUR_NAMESPACES) -> list[Namespace]:
+    async def list_namespaces(self, node: str) -> list[Namespace]:
         """All namespaces of the cluster; those of this program that have entries, where the system has none."""
+        return await self._namespaces(node, OUR_NAMESPACES)
+
+    async def _namespaces(self, node: str, among: Sequence[str]) -> list[Namespace]:
         try:
             return await self._kept(node, self.system.namespaces(among))
         except RejectedError:  # as etcd does with a lowered --max-txn-ops
             if not (half := len(among) // 2) or not isinstance(self.system, LimitsValues):
                 raise
-        return [*await self.list_namespaces(node, among[:half]), *await self.list_namespaces(node, among[half:])]
+        return [*await self._namespaces(node, among[:half]), *await self._namespaces(node, among[half:])]
 
     async def put_namespace(
         self, node: str, namespace: str, description: str | None = None, owner: str | None = None
