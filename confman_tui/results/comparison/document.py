@@ -35,7 +35,7 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
         "worse": [one.metric.name for one in comparison.of(Verdict.WORSE)],
         "better": [one.metric.name for one in comparison.of(Verdict.BETTER)],
         "metrics": [_metric(one) for one in comparison.metrics],
-        "notes": list(comparison.notes),
+        "notes": [*comparison.failures, *comparison.notes],
     }
 
 

@@ -48,6 +48,7 @@ from confman_tui.settings.scenarios import Reads
 from confman_tui.settings.setting import MONITORING
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.interface import System
+from confman_tui.workloads.support import unsupported_scenarios
 
 MakeDemo = Callable[[Settings], DemoControl]
 """Creates the demo cluster from the settings, without starting it; raises UsageError. The command line passes this in,
@@ -399,6 +400,7 @@ class Connection:
             heartbeat_ms=settings.demo_heartbeat_ms if ours else None,
             insecure=self.insecure,
             system=self.found.title,
+            unsupported=unsupported_scenarios(self.system),
         )
 
     async def leave(self) -> None:

@@ -41,7 +41,8 @@ class RunActions(BaseApp):
         if self.options.workload is not None:
             self.action_run(self.options.workload.name)
             return
-        choices = tuple((f"{preset.name:<12}{preset.workload.mix_text}", preset.name) for preset in scenarios.PRESETS)
+        presets = [one for one in scenarios.PRESETS if one.name not in self.state.unsupported]
+        choices = tuple((f"{preset.name:<12}{preset.workload.mix_text}", preset.name) for preset in presets)
         self.push_screen(ChoiceDialog("run a preset", "--workload FILE runs your own mix.", choices), self._run_chosen)
 
     def _run_chosen(self, name: str | None) -> None:
@@ -71,7 +72,8 @@ class RunActions(BaseApp):
 
         options, own = self.options, self.options.workload
         # At a fixed rate, scenarios that differ only in users or think time are the same.
-        distinct = [one for one in (*CATALOGUE, *scenarios.PRESETS) if one.users > 1 and one.name != "write-stress-10u"]
+        left_out = ("write-stress-10u", *self.state.unsupported)
+        distinct = [one for one in (*CATALOGUE, *scenarios.PRESETS) if one.users > 1 and one.name not in left_out]
         offered = distinct if own is None else [*(one for one in distinct if one.name != own.name), own]
         first = CapacityChoice(own.name if own else CAPACITY_SCENARIO, options.thresholds, options.trial_s)
         self.push_screen(CapacityDialog(offered, self._last_search or first, options.max_rate), on_chosen)
@@ -92,7 +94,7 @@ class RunActions(BaseApp):
         if config is None:
             return ""
         keys = numbers.count(config.namespaces * config.keys_per_namespace)
-        return f" {keys} are seeded; {self.shown_key('put_back')} removes what runs have written since."
+        return f" The tier seeds {keys}; {self.shown_key('put_back')} removes what runs have written since."
 
     def ask_to_seed(self, volume: Volume) -> None:
         """Ask whether as much is to be seeded, and begin again what needs it."""
@@ -111,6 +113,7 @@ class RunActions(BaseApp):
     def action_choose_run(self) -> None:
         """Choose a scenario from a list: what a click on the keys of all scenarios does."""
         runs = [action for action in self.TABLE.actions if action.id.startswith(RUN)]
+        runs = [run for run in runs if run.id.removeprefix(RUN) not in self.state.unsupported]
         choices = [(f"{self.shown_key(run.id)}  {run.help}", run.id.removeprefix(RUN)) for run in runs]
         self.push_screen(ChoiceDialog("run", "", tuple(choices)), self._run_chosen)
 

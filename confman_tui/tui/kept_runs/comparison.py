@@ -59,15 +59,18 @@ class ComparisonDialog(Sheet):
 
     def show(self) -> None:
         runs, compared = self._runs, self._runs.comparison
-        verdict, old, new, *doubts = opening(compared)
+        verdict, *rest = opening(compared)
+        plain = 3 if compared.experiment else 2
+        sides, doubts = rest[:plain], rest[plain:]
         doubts += [problem for run in (*runs.old, *runs.new) for problem in run.problems]
         tone: Tone = "bad" if compared.is_worse else "good" if compared.of(Verdict.BETTER) else "plain"
-        head = said((verdict, tone), (old, "plain"), (new, "plain"), *((f"▲ {text}", "warn") for text in doubts))
+        tone = "warn" if tone == "good" and compared.failures else tone
+        head = said((verdict, tone), *((text, "plain") for text in sides), *((f"▲ {text}", "warn") for text in doubts))
         self.write("verdict", head, comparison_table(compared))
         self.draw(self._graphs)
-        sides = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}
-        shown = [(f"{word}: {cause(*one)}", one[0]) for word, found in sides.items() for one in found[:MOST_BARS]]
-        more = [f"{word}: {len(found) - MOST_BARS} more" for word, found in sides.items() if len(found) > MOST_BARS]
+        elections = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}
+        shown = [(f"{word}: {cause(*one)}", one[0]) for word, found in elections.items() for one in found[:MOST_BARS]]
+        more = [f"{word}: {len(found) - MOST_BARS} more" for word, found in elections.items() if len(found) > MOST_BARS]
         self.write("rest", partial(bars, shown), Table("", (), (), more))
 
 

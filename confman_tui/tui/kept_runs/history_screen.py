@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import ClassVar, TypeVar
 
 from textual.app import ComposeResult
@@ -14,6 +15,7 @@ from textual.notifications import SeverityLevel
 from textual.widgets import DataTable, Input, Static
 
 from confman_tui.core.errors import UsageError
+from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.offline.saved_run import check_saved
 from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.tui.charts.renderer_client import ChartRenderer
@@ -266,7 +268,8 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         async def work() -> None:
             compared = await on_thread(lambda: reading.compared(self._store, before, after), "compare runs")
-            self.app.push_screen(ComparisonDialog(compared, self._renderer, self._report))
+            report = partial(self._report, comparison=compared.comparison)
+            self.app.push_screen(ComparisonDialog(compared, self._renderer, report))
 
         self._do(work(), "compare")
 
@@ -313,12 +316,12 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         if runs and len(runs) == len(stored):
             self._report(runs)
 
-    def _report(self, runs: Sequence[StoredRun]) -> None:
+    def _report(self, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> None:
         if not self._may_read():
             return
 
         async def work() -> None:
-            path = await on_thread(lambda: reading.report(self._store, runs), "report")
+            path = await on_thread(lambda: reading.report(self._store, runs, comparison), "report")
             self._host.say(f"Report written: {path}", "information")
 
         self._do(work(), "report")

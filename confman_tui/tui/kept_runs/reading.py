@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -35,9 +34,6 @@ class ComparedRuns:
     old: tuple[OpenedRun, ...]
     new: tuple[OpenedRun, ...]
     """The runs of each side, oldest first."""
-    latencies: tuple[Latencies, Latencies]
-    """Those of all successful requests of each side."""
-
     chosen: tuple[StoredRun, StoredRun]
     """The two runs that the user marked, the older first."""
 
@@ -77,8 +73,7 @@ def compared(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
     before, after = _repeats(store, old, new), _repeats(store, new, old)
     comparison = compare_runs(before, after, anyway=True)
     earlier, later = (tuple(opened(run) for run in side) for side in (before, after))
-    latencies = _pooled(earlier, "before", "old"), _pooled(later, "after", "new")
-    return ComparedRuns(comparison, earlier, later, latencies, (old, new))
+    return ComparedRuns(comparison, earlier, later, (old, new))
 
 
 def _repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
@@ -98,18 +93,15 @@ def _repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredR
     return tuple(same) if any(one.id == run.id for one in same) else (run,)
 
 
-def _pooled(runs: Sequence[OpenedRun], role: str, name: str) -> Latencies:
-    each = (Counter(Latencies.read(run.result.outcome.histogram).slots) for run in runs if run.result is not None)
-    return Latencies(dict(sorted(sum(each, Counter[int]()).items())), role, name)
-
-
-def report(store: RunStore, runs: Sequence[StoredRun]) -> Path:
-    """Write a report on these runs, with a comparison if there are several; returns its path.
+def report(store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> Path:
+    """Write a report on these runs or, if it is given, on their comparison; returns its path.
 
     Raises:
         ResultsError: it can't be written.
     """
     # imported here, so that only reports wait for it
-    from confman_tui.results.reports.writing import HTML, write_report
+    from confman_tui.results.reports.writing import HTML, comparison_page, save, write_report
 
+    if comparison is not None:
+        return save(comparison_page([comparison]), store, runs, HTML, None)
     return write_report(store, runs, HTML)

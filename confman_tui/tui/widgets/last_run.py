@@ -28,11 +28,12 @@ def batch_parts(state: UiState, look: Look) -> list[Part]:
     found, names, metrics = overall(batch.results, () if whole else [ExitReason(EXIT_OK, "", STOPPED_EARLY)])
     count = f"all {batch.ended}" if whole else f"{batch.ended} of {len(batch.names)}"
     head = f"{verdict.mark(found)} {count} scenarios" + ":" * (found.state is not State.PASSED)
-    short = f"{head} {opening(found)}"
-    parts = [
-        Part(clean(f"{head} {opening(found, names)}"), verdict.style(found, look), 0, short, Topic.LOST_WRITES + 1)
-    ]
-    return parts + [Part(clean(one.text), look.text, one.topic, clean(one.short), Topic.OTHER + 1) for one in metrics]
+    short = f"{head} {'passed (warnings)' if found.state is State.MARKED and whole else opening(found)}"
+    parts = [Part(clean(f"{head} {opening(found, names)}"), verdict.style(found, look), 0, short, Topic.OTHER)]
+    for one in metrics:
+        rank = Topic.LOST_WRITES if one.topic is Topic.DOWNTIME else one.topic
+        parts.append(Part(clean(one.text), look.text, rank, clean(one.short), Topic.OTHER + 1))
+    return parts
 
 
 class LastRun(FrameLines):

@@ -87,6 +87,11 @@ async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path):
         assert "old: before, 4 runs" in text
         assert "new: after, 4 runs" in text
         assert "worse: throughput -33.5 %" in text
+        await board.press("o")
+        await until(board.toasts, "the report written")
+        page = (tmp_path / "report.html").read_text(encoding="utf-8")
+        assert "<h2>before → after</h2>" in page
+        assert "throughput -33.5 %" in page
 
 
 async def test_runs_that_are_not_comparable_are_marked_and_still_shown(tmp_path):
