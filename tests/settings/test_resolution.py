@@ -205,7 +205,7 @@ def test_every_setting_can_come_from_the_environment_and_the_file(left_out, tmp_
     from_environment = _bench(environ=environ).settings
     from_file = _bench(file=_file(tmp_path, "\n".join(lines))).settings
     assert from_environment == from_file
-    assert from_file.scenario_names == ("read-1u", "write-1u", "ycsb-a")
+    assert from_file.scenario_names == ("read-1u", "write-1u", "ycsb-a", "test-resolution")
     assert from_file.max_unavailable_s == 5.0
     default = _bench().settings
     same = {item.name for item in fields(Settings) if getattr(from_file, item.name) == getattr(default, item.name)}
