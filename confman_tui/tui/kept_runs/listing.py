@@ -151,13 +151,17 @@ def _name(row: RunRow, width: int) -> str:
         return fit(clean(row.id, 80), width)
     name = clean(row.manifest.scenario or row.manifest.kind, 60)
     if row.steps:
-        count = f" ({row.steps})"
-        return fit(f"{'▾' if row.is_open else '▸'} {name}", width - len(count)) + count
-    if row.series is not None and row.series.kind != "sweep":
-        name = step_value(row.manifest, row.series) or name
-    elif row.series is not None:
-        name += f" {step_value(row.manifest, row.series)}"
+        arrow, count = "▾ " if row.is_open else "▸ ", f" ({row.steps})"
+        if cell_len(arrow + name + count) > width:
+            name = name.rpartition("-")[2]  # write-10u-capacity: capacity
+        return fit(arrow + name + count, width)
+    if row.series is not None and (value := step_value(row.manifest, row.series)):
+        name = f"{value} {name}" if row.series.kind == "sweep" else value
     return fit("· " * bool(row.manifest.parent) + name, width)
+
+
+def _verdict(row: RunRow, width: int) -> str:
+    return fit("over limit" if row.mood is Mood.OVER_LIMIT and width < len(row.verdict) else row.verdict, width)
 
 
 def _figure(title: str, width: int, rank: int) -> Column:
@@ -182,7 +186,7 @@ COLUMNS: tuple[Column, ...] = (
     Column("cluster", 15, 9, _cluster, lambda row: _cluster(row, 200), left=True, up=True),
     *(_figure("req/s", 7, 1), _figure("p99 ms", 7, 2), _figure("failed", 7, 4)),
     *(_figure("elections", 9, 7), _figure("downtime", 9, 6), _figure("lost", 5, 3)),
-    Column("verdict", 22, 5, lambda row, width: fit(row.verdict, width), lambda row: row.verdict, left=True, up=True),
+    Column("verdict", 22, 5, _verdict, lambda row: row.verdict, left=True, up=True),
 )
 BY_TITLE = {column.title: column for column in COLUMNS}
 _TEXTS = ("label", "verdict", "scenario", "cluster")

@@ -15,6 +15,7 @@ from confman_tui.session.events import Phase, PhaseChanged, ScenarioStarted
 from confman_tui.tui.kept_runs import reading
 from confman_tui.tui.kept_runs.asks import LabelDialog
 from confman_tui.tui.kept_runs.history_screen import HistoryScreen
+from confman_tui.tui.kept_runs.listing import BY_TITLE
 from confman_tui.tui.kept_runs.run_table import CHUNK, RunTable
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.help import HelpDialog
@@ -348,3 +349,4 @@ async def test_a_search_is_one_row_that_the_arrows_open_and_close(tmp_path):
         await board.press("down", "down", "left")
         assert shown_ids(screen) == [search.id]
         assert screen.table.at_cursor.id == search.id
+    assert BY_TITLE["scenario"].text(screen.table.shown[0], 15) == "▸ capacity (2)"
