@@ -325,7 +325,9 @@ def cluster(state: UiState, look: Look) -> list[Part]:
     if config.rtt_ms:
         parts.append(Part(f"RTT {config.rtt_ms} ms", look.warn, 1))
     if timing := timing_text(config.election_timeout_ms, config.heartbeat_ms):
-        parts.append(Part(timing, look.dim, 9))
+        parts.append(
+            Part(timing, look.dim, 7, timing_text(config.election_timeout_ms, None).removeprefix("election "), 9)
+        )
     if state.watched is not None:
         return parts
     tier, size = f"tier {config.tier}", numbers.size(config.payload_bytes)

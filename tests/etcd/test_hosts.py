@@ -64,6 +64,29 @@ def test_a_drill_over_slow_links_is_judged_and_loses_nothing(hosts, how):
     assert hosts.hurt() == []
 
 
+@pytest.mark.parametrize(
+    ("ends", "works", "confirmed_by"),
+    [
+        ("leader from follower", True, "polls"),
+        ("follower from follower", True, "command"),
+        ("leader from follower", False, ""),
+    ],
+)
+def test_a_partition_by_command_is_observed_where_polls_can_show_it(hosts, ends, works, confirmed_by):
+    nft = f"ip netns exec {hosts.name('{number}')} nft"
+    rule = "ip saddr {peer_host} drop;" * works
+    table = f"table inet cut {{ chain in {{ type filter hook input priority 0; {rule} }}; }} # {{peer_host}}"
+    commands = ["--partition-cmd", f"{nft} '{table}'", "--heal-cmd", f"{nft} delete table inet cut"]
+    faults = ["--faults", f"partition {ends} @1s for 9s", "--scenario", "write-1u", "--duration", "11s"]
+    run = started(hosts, "docker", "--headless", *faults, *commands)
+    run.wait_end(2 * DEADLINE_S)
+    assert run.process.returncode == (0 if works else 11), run.said()
+    cut, heal = json.loads(run.output.read_text())["scenarios"][0]["faults"]
+    assert (cut["kind"], cut["confirmed_by"], heal["kind"]) == ("partition", confirmed_by, "heal")
+    assert cut["peer"] in set(URLS) - {cut["node"]}
+    assert hosts.hurt() == []
+
+
 @pytest.mark.parametrize("end", ["SIGINT", "SIGKILL", "hang"])
 def test_links_are_healed_and_processes_resumed_whatever_happens(hosts, end):
     if end == "hang":

@@ -93,7 +93,7 @@ async def test_on_the_screen_a_killed_leader_is_followed_by_another_and_comes_ba
             await until(lambda: state.phase is Phase.IDLE, "the data is there")
             assert state.config is not None
             assert state.config.system.startswith("etcd 3.")
-            assert "isolate" not in state.config.faults
+            assert {"isolate", "mute"}.intersection(state.config.faults) == {"isolate"}
             before = leader()
             await pilot.press("2", "k")
             await until(lambda: leader() not in (None, before), "another leader")
