@@ -13,6 +13,7 @@ from confman_tui.clients.answers import Answer
 from confman_tui.clients.api import Entry, Namespace, NotConfmanError, WriteAttempt
 from confman_tui.clients.client import CLAIM_NAMESPACES, OUR_NAMESPACES, ConfmanClient
 from confman_tui.clients.http_failures import plain
+from confman_tui.clients.light_transport import MOST_BYTES
 from confman_tui.history.operation import Operation
 from confman_tui.settings.values import MAX_PAYLOAD
 from confman_tui.systems.interface import Request
@@ -63,8 +64,11 @@ class KeyByKeyClient(ConfmanClient):
         return [Namespace(name) for name, count in (await self._counts(node, OUR_NAMESPACES)).items() if count]
 
     async def count_entries(self, node: str, beginning: str = "") -> int:
-        """Count only the benchmark's keys: no others are ever listed."""
-        return sum((await self._counts(node, [one for one in OUR_NAMESPACES if one not in CLAIM_NAMESPACES])).values())
+        """Count only the keys in the namespaces that this session has written to."""
+        used = [
+            name for name, keys in list(self._written.by_namespace.items()) if keys and name not in CLAIM_NAMESPACES
+        ]
+        return sum((await self._counts(node, used)).values()) if used else 0
 
     async def list_entries(self, node: str, namespace: str, *, first: int | None = None) -> list[Entry]:
         return [entry async for entry in self.each_entry(node, namespace, values=first is None)][:first]
@@ -102,5 +106,6 @@ class KeyByKeyClient(ConfmanClient):
         return False
 
     async def _ask(self, node: str, request: Request, **keywords: Any) -> Answer:
-        # There is a request for each key, and callers limit how many are in flight.
-        return await super()._ask(node, request, **{**keywords, "bulk": True})
+        # There is a small request for each key, and callers limit how many are in flight.
+        small = (keywords.get("limit") or 0) <= MOST_BYTES
+        return await super()._ask(node, request, **{**keywords, "bulk": small})

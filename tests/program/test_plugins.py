@@ -1,11 +1,12 @@
 """The whole program with a plug-in that has only the required methods."""
 
 import json
+import re
 
 import pytest
 
 from tests.support.plugins import MINIMAL, odd_store, plugin_flags
-from tests.support.program import run
+from tests.support.program import StartedProgram, run
 
 pytestmark = pytest.mark.heavy
 
@@ -31,9 +32,27 @@ def test_a_worker_uses_the_options_and_nothing_is_left_without_a_listing(store, 
     assert "can't list keys" in done.stderr
 
     (tmp_path / "store.py").unlink()
-    for command in (["runs", "show", "last"], ["check", "last"], ["report", "last"]):
+    for command in (["runs", "show", "latest"], ["check", "latest"], ["report", "latest"]):
         opened = run(command, tmp_path)
         assert opened.returncode == 0, opened.stderr
+
+
+def test_a_remote_worker_runs_only_its_own_copy_of_the_file(store, tmp_path):
+    (elsewhere := tmp_path / "worker").mkdir()
+    (elsewhere / "own.py").write_text(MINIMAL)
+    flags = [*WRITE, "--expect-workers", "1", *plugin_flags(tmp_path, MINIMAL, store.urls)]
+    for own in ([], ["--system", "own.py"]):
+        master = StartedProgram(flags, tmp_path)
+        try:
+            master.wait_said("workers join: ")
+            name, token, address = re.search(
+                r"(\w+)=(\w{32}) confman-tui worker --master (\S+)", master.said()
+            ).groups()
+            worker = run(["worker", "--master", address, *own], elsewhere, **{name: token})
+            assert (master.wait_end() == 0, worker.returncode) == ((True, 0) if own else (False, 2)), worker.stderr
+            assert ("--system FILE.py" in worker.stderr) != bool(own)
+        finally:
+            master.process.kill()
 
 
 def test_a_lost_write_fails_the_run(store, tmp_path):
