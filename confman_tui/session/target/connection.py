@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import partial
 
 from confman_tui.clients.addresses import is_loopback, parse_node
+from confman_tui.clients.certificates import CLIENT, Expiry, read_expiries
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
@@ -66,6 +67,8 @@ MOST_PROBE_TIMEOUT_S = 10.0
 """A probe write's deadline is ``--request-timeout``, but at most this."""
 FIRST_POLLS_S = 2.0
 """How long to wait for the first poll of each node before waiting for a leader."""
+CERTIFICATES_EVERY_S = 600.0
+"""A long watch must notice that they were renewed."""
 PROGRESS_EVERY_S = 0.5
 """Seconds between two events of the wait for a leader."""
 
@@ -134,6 +137,8 @@ class Connection:
         self._stop = stop
         self._clock = clock
         self._users_nodes: UsersNodes | None = None
+        self._expiries: list[Expiry] = []
+        self._certificates: asyncio.TimerHandle | asyncio.Task[None] | None = None
         self._probe_paused: asyncio.Task[None] | None = None
         self.connection_limit: ConnectionLimit | None = None
         host = parse_node(settings.host)
@@ -272,7 +277,7 @@ class Connection:
     async def _begin(self) -> None:
         await self.monitor.start()
         self.watch.start()
-        await self.monitor.wait_all_polled(FIRST_POLLS_S)
+        await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_S), self._read_certificates())
         await require_one_cluster(self.monitor, writing=self._settings.command not in MONITORING)
         await self._refuse_wrong_endpoints()
         if self.monitor.answering():
@@ -288,13 +293,29 @@ class Connection:
             given = self._settings.max_connections
             self.connection_limit = await ConnectionLimit.read(self.client, self.monitor.view.answering, given)
 
+    async def _read_certificates(self) -> None:
+        def again() -> None:
+            self._certificates = asyncio.create_task(self._read_certificates())
+
+        self._expiries = await read_expiries(self.nodes, TlsOptions.of(self._settings))
+        self._certificates = asyncio.get_running_loop().call_later(CERTIFICATES_EVERY_S, again)
+
     async def _refuse_wrong_endpoints(self) -> None:
-        """Raise ClusterError, with the cause, if an endpoint is something else or refuses the credentials."""
-        view = self.monitor.view
-        if self.demo is None and not self.found.assumed:
-            odd = [one.node for one in view.nodes if one.state is NodeState.NOT_CONFMAN]
-            await refuse_unusable(self._settings, odd, self.system)
-        self.monitor.refuse_foreign()
+        """Raise ClusterError, with the cause, if an endpoint is something else or refuses the credentials. Monitoring
+        goes on while another endpoint works."""
+        view, now = self.monitor.view, self._clock()
+        try:
+            if self.demo is None and not self.found.assumed:
+                odd = [one.node for one in view.nodes if one.state is NodeState.NOT_CONFMAN]
+                await refuse_unusable(self._settings, odd, self.system)
+            self.monitor.refuse_foreign()
+        except ClusterError as error:
+            for one in self._expiries:
+                if one.certificate == CLIENT and one.at <= now and not view.answering:
+                    raise ClusterError(f"--cert: {one.text(now)}") from None
+            if self._settings.command not in MONITORING or not view.answering:
+                raise
+            self._emit(NoticeGiven(Level.WARNING, str(error), now))
         await check_access(self._settings, self.client, view)
 
     async def wait_for_leader(self, phase: Phase = Phase.WAITING) -> str | None:
@@ -412,6 +433,8 @@ class Connection:
             # while the nodes are still polled, which shows what a command did
             for left in await asyncio.to_thread(self._users_nodes.close):
                 self._emit(NoticeGiven(Level.ERROR, left.sentence, self._clock(), calls_for=EXIT_UNAVAILABLE))
+        if self._certificates is not None:
+            self._certificates.cancel()
         await self.watch.stop()
         await self.monitor.stop()
         self.dataset.close()
