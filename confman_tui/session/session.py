@@ -34,11 +34,15 @@ from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.target.connect_errors import environment_hint
 from confman_tui.session.target.connection import Connection, MakeDemo, start_demo
 from confman_tui.session.target.identify import find_cluster
+from confman_tui.session.target.one_cluster import refuse_contradictions
+from confman_tui.session.watch.data_hashes import with_data_compared
 from confman_tui.session.workers import SETTLE_S, WorkerWait, worker_plan
 from confman_tui.settings import Settings, volume
+from confman_tui.settings.setting import MONITORING
 from confman_tui.settings.volume import UnconfirmedVolumeError, Volume
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS
+from confman_tui.systems.signs import signs_of
 
 STOP_WITHIN_S = 3.5
 """How long to wait for requests in flight at a stop: slightly longer than their timeouts."""
@@ -113,6 +117,7 @@ class Session:
         self._worker_wait = WorkerWait(self.engine, self.emit, clock)
         self._loop: asyncio.AbstractEventLoop | None = None
         self._closed = False
+        self._compared: Connection | None = None
         self._patience = Patience(clock)
 
     # -- used by everything that works on the session
@@ -302,7 +307,21 @@ class Session:
             if not found.assumed or (await find_cluster(settings)).assumed:
                 raise
             return await self.connect()
+        if not self.interactive and settings.command not in MONITORING:
+            await self.require_agreement()
         return cluster
+
+    async def require_agreement(self) -> None:
+        """Raise UsageError if members contradict each other. Call it before writing; data is hashed only once."""
+        cluster = self.cluster
+        if cluster.demo is not None or self.settings.read_only or signs_of(cluster.system) is None:
+            return
+        cluster.monitor.health.tracker.agreement.hashes = {}  # a member may have been replaced since a refusal
+        health = await cluster.monitor.settled_health(self.stopping)
+        if self._compared is not cluster and not self.stopping():
+            health = await with_data_compared(cluster, health, asked=False)
+        refuse_contradictions(health)
+        self._compared = cluster
 
     def _start_engine(self) -> None:
         self._loop = asyncio.get_running_loop()
@@ -339,6 +358,7 @@ class Session:
     async def seed(self) -> None:
         """Write the tier's keys; after a stop it counts as unseeded. Raises UnconfirmedVolumeError, too."""
         self.check_volume(payload_steps=())
+        await self.require_agreement()
         dataset = self.cluster.dataset
         if self.settings.read_only:
             self.phase(Phase.SEEDING, f"keys of {', '.join(dataset.namespaces)}")

@@ -84,6 +84,8 @@ async def choose_tier(session: Session, tier: str) -> None:
     session.begin_activity()
     dataset = session.cluster.dataset
     if tier != dataset.tier.name or not dataset.seeded:
+        if dataset.claimed:
+            await session.require_agreement()
         session.phase(Phase.CLEANING, f"tier {dataset.tier.name}")
         await dataset.change_tier(tier)
         session.settings = dataset.settings
@@ -106,6 +108,7 @@ async def put_back(session: Session) -> None:
         session.rest()
         return
     if dataset.seeded:
+        await session.require_agreement()
         session.phase(Phase.CLEANING, "back to the seeded state")
         await dataset.reset()
     else:
@@ -118,6 +121,7 @@ async def put_back(session: Session) -> None:
 async def remove_leftovers(session: Session) -> None:
     """Remove the data of earlier runs that was found."""
     session.begin_activity()
+    await session.require_agreement()
     session.phase(Phase.CLEANING, "data of earlier runs")
     await session.cluster.dataset.remove_leftovers()
     if session.interactive:

@@ -43,9 +43,11 @@ async def preflight(
         scheduled: whether ``--faults`` applies to them.
 
     Raises:
-        UsageError: too many connections for this machine or a node, too little quota, or an impossible schedule.
+        UsageError: too many connections for this machine or a node, too little quota, an impossible schedule, or
+            members that contradict each other.
     """
     settings, cluster = session.settings, session.cluster
+    await session.require_agreement()
     warnings: dict[str, None] = {}
     schedules: list[Schedule] = []
     for plan in plans:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.cluster.discovery import MixedClustersError
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.states import OTHER_CLUSTER, ClusterView, NodeState, NodeView
 from confman_tui.core.errors import UsageError
 from confman_tui.session.monitors.cluster_monitor import Monitor
@@ -32,6 +33,12 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
         f"the endpoints have different leaders ({named}), so they belong to different clusters or are partitioned: "
         "list members of one cluster"
     )
+
+
+def refuse_contradictions(health: ClusterHealth) -> None:
+    """Raise UsageError if members contradict each other on the leader or the data."""
+    for finding in health.contradictions:
+        raise MixedClustersError(f"{finding.text}; writing to such a cluster is refused. {finding.advice}")
 
 
 def _disagreeing(view: ClusterView, writing: bool) -> list[NodeView]:

@@ -17,12 +17,15 @@ _RETRY_S = 0.1
 
 async def removal_text(client: ConfmanClient, view: ClusterView, namespaces: Collection[str]) -> str:
     """Return ``removed`` if that was seen on every member, or else say on which members it was seen."""
-    members = view.membership.members
-    gone = await asyncio.gather(*(_is_gone(client, view, member.endpoint, namespaces) for member in members))
+    membership = view.membership
+    members = [(member.name, member.endpoint) for member in membership.members]
+    # In a split brain, an endpoint of the other half is in no member list.
+    members += [(url, url) for url in view.answering if not (membership.member(url) or url in membership.proxies)]
+    gone = await asyncio.gather(*(_is_gone(client, view, endpoint, namespaces) for _, endpoint in members))
     if all(gone):
         return "removed"
     states = {True: "removed on", False: "still present on", None: "not checked on"}
-    names = {state: [one.name for one, seen in zip(members, gone, strict=True) if seen is state] for state in states}
+    names = {state: [name for (name, _), seen in zip(members, gone, strict=True) if seen is state] for state in states}
     parts = [f"{states[state]} {', '.join(names[state])}" for state in states if names[state]]
     return "; ".join(parts if names[True] else ["deleted through the leader", *parts])
 
