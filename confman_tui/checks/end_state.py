@@ -1,24 +1,59 @@
-"""The finding on a run that ends with a node down, or during write downtime."""
+"""The finding on a run that ends with a member that does not work, or during write downtime."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Iterator, Sequence
 
+from confman_tui.cluster.health.model import ClusterHealth, Role
+from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.history.finding import Finding, Status
 
 CHECK = "end state"
 UNRECOVERED_S = 2.0
-"""A shorter outage at the end of a run may be an ordinary election or a slow write."""
+"""A shorter outage at the end of a run may be an ordinary election, a slow write or a late poll."""
 
 
-def end_state_finding(down: Sequence[str], open_outage_s: float) -> Finding | None:
+def member_problems(
+    health: ClusterHealth, view: ClusterView, began: float, faulted: Collection[str] = (), *, disturbed: bool = False
+) -> Iterator[tuple[str, str]]:
+    """Yield a short reason and a sentence for each contradiction, and for each member that is known not to work.
+
+    Args:
+        began: when the load began.
+        faulted: the endpoints that the finding on faults covers.
+        disturbed: whether our faults may have kept other members from serving. These then count only if they are down,
+            or have failed since before the load.
+    """
+    yield from (("members contradict each other", finding.text) for finding in health.contradictions)
+    nodes = {node.node: node for node in view.nodes}
+    for member in health.members:
+        if member.works is not False or member.role is Role.REMOVED or member.evidence.conflict:
+            continue
+        down = member.role is Role.DOWN or member.evidence.responds is False
+        if (node := nodes.get(member.endpoint or "")) is not None:
+            since = node.since or view.at
+            has_bad_state = down or member.role is Role.NOT_READY
+            throughout = has_bad_state and since <= began
+            recent = has_bad_state and node.state is not NodeState.REFUSED and view.at - since < UNRECOVERED_S
+            if node.node in faulted or (not throughout and (recent or (disturbed and not down))):
+                continue
+        name = member.name if view.membership.reported else member.endpoint
+        state = "is down" if down else "responds, but serves nothing"
+        why = "" if down else f" ({member.error or member.shortfall})"
+        yield "node down" if down else "node not serving", f"{name} {state}{why}"
+
+
+def end_state_finding(
+    down: Sequence[str], open_outage_s: float, members: Sequence[tuple[str, str]] = ()
+) -> Finding | None:
     """A warning that shows in the verdict; None if there is nothing to say.
 
     Args:
         down: the nodes that are down and that the finding on faults does not name.
         open_outage_s: for how long no write had been accepted when the load ended.
+        members: see `member_problems`.
     """
-    problems = [("node down", f"{node} is down") for node in down]
+    problems = list(dict.fromkeys([*(("node down", f"{node} is down") for node in down), *members]))
     if open_outage_s >= UNRECOVERED_S:
         problems.insert(0, ("writes did not resume", f"no write was accepted in the last {open_outage_s:.1f} s"))
     if not problems:

@@ -6,8 +6,8 @@ import asyncio
 
 from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.counters import read_counters
-from confman_tui.checks.end_state import end_state_finding
-from confman_tui.checks.reads.finding import check_reads
+from confman_tui.checks.end_state import end_state_finding, member_problems
+from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import LeaderRequests
@@ -21,6 +21,8 @@ from confman_tui.session.running.fault_conductor import wait_for_recovery
 from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
+from confman_tui.session.target.connection import Connection
+from confman_tui.session.watch.unlisted import UnlistedMembers
 from confman_tui.settings.workload import OperationKind
 
 
@@ -33,6 +35,7 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
     assert outcome is not None
     if run.plan.workload.locustfile and outcome.writes_ok + outcome.writes_failed:
         cluster.dataset.maybe_overwritten = True
+    members = _member_problems(cluster, run, outcome.started, disturbed=bool(run.faults.cycles))
     has_registers = await cluster.read_check.stop()
     if run.streams.name:
         session.phase(Phase.VERIFYING, run.streams.name)
@@ -52,11 +55,17 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         log.extend(await read_counters(cluster.client, requests, run.plan.key_space))
     # checks may compute for seconds, which must not block the session
     findings = await asyncio.to_thread(run_checks, history)
-    findings += filter(None, _cluster_findings(run, started, outcome.ended))
+    if not session.stop_verifying.is_set():
+        await UnlistedMembers().check(cluster)
+        await cluster.monitor.settled_health(session.stop_verifying.is_set)
+    members += _member_problems(cluster, run, outcome.started)
+    findings += filter(None, _cluster_findings(run, started, outcome.ended, members))
     findings += [locustfile_finding(outcome)] if run.plan.workload.locustfile else []
     reads = None
     if has_registers:
-        reads, finding = await asyncio.to_thread(check_reads, history, strict=session.settings.check_reads == "strict")
+        promise = read_promise(cluster.system.facts, cluster.found.access.consistency)
+        strict = session.settings.check_reads == "strict"
+        reads, finding = await asyncio.to_thread(check_reads, history, strict=strict, promise=promise)
         findings.append(finding)
     try:
         if run.folder is not None and not await asyncio.to_thread(save_history, run.folder.path, history):
@@ -75,11 +84,23 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
     )
 
 
-def _cluster_findings(run: ScenarioRun, started: float, ended: float) -> list[Finding | None]:
+def _member_problems(
+    cluster: Connection, run: ScenarioRun, began: float, *, disturbed: bool = False
+) -> list[tuple[str, str]]:
+    """List what is wrong with the members now, apart from our own faults."""
+    view, unrecovered = cluster.monitor.view, cluster.incidents.tracker.log.open()
+    faulted = {node for cycle in (*unrecovered, *run.faults.cycles) if not cycle.problem for node in cycle.fault.nodes}
+    health = cluster.monitor.health.tracker.assess(view)
+    return list(member_problems(health, view, began, faulted, disturbed=disturbed or bool(unrecovered)))
+
+
+def _cluster_findings(
+    run: ScenarioRun, started: float, ended: float, members: list[tuple[str, str]]
+) -> list[Finding | None]:
     """What follows from watching the cluster, rather than from the operations."""
     open_outages = [one.seconds for one in run.account.outages(started, ended) if one.lasting]
     return [
         run.faults.finding(run.account.elections),
         alarms_finding(run.account.watched.health),
-        end_state_finding(run.faults.other_nodes_down(), max(open_outages, default=0.0)),
+        end_state_finding(run.faults.other_nodes_down(), max(open_outages, default=0.0), members),
     ]
