@@ -16,6 +16,8 @@ from confman_tui.systems.members import ListsMembers, MemberList
 
 TIMEOUT_S = 2.0
 """How long one endpoint may take. One that responds later is checked by its polls."""
+_BALANCER_PROBES = 5
+"""Concurrent status requests, and so connections, that show whether different members respond at one endpoint."""
 
 
 class MixedClustersError(UsageError):
@@ -30,6 +32,7 @@ class _Report:
     status: Status | None = None
     listed: MemberList | None = None
     error: str = ""
+    balancer: bool = False
 
     @property
     def identity(self) -> set[str]:
@@ -37,7 +40,7 @@ class _Report:
 
     @property
     def raft_id(self) -> str | None:
-        return self.status.member if self.status else None
+        return self.status.member if self.status and not self.balancer else None
 
     def __str__(self) -> str:
         if self.listed is None:
@@ -108,7 +111,11 @@ async def _query(client: ConfmanClient, endpoint: str, timeout_s: float) -> _Rep
     try:
         async with asyncio.timeout(timeout_s):
             report.status = await client.status(endpoint)
-            report.listed = await client.members(endpoint)
+            try:
+                report.listed = await client.members(endpoint)
+            except ClusterError as error:
+                report.error = str(error)
+            report.balancer = await _is_balancer(client, report)
     except TimeoutError:
         report.error = f"no response from {endpoint} within {timeout_s:g} s"
     except ClusterError as error:
@@ -116,12 +123,24 @@ async def _query(client: ConfmanClient, endpoint: str, timeout_s: float) -> _Rep
     return report
 
 
+async def _is_balancer(client: ConfmanClient, report: _Report) -> bool:
+    """An endpoint that only the responding member advertises is that member's own, and needs no more requests."""
+    members = report.listed.members if report.listed else ()
+    advertisers = [one.raft_id for one in members if report.endpoint in map(normalise, one.client_urls)]
+    if report.status is None or report.status.proxy or advertisers == [report.raft_id]:
+        return False
+    probes = (client.status(report.endpoint) for _ in range(_BALANCER_PROBES))
+    statuses = await asyncio.gather(*probes, return_exceptions=True)
+    return any(isinstance(status, Status) and status.member != report.raft_id for status in statuses)
+
+
 def _combine(reports: Sequence[_Report]) -> Membership:
     _refuse_mixed(reports)
     endpoints = [report.endpoint for report in reports]
-    proxies = tuple(report.endpoint for report in reports if report.status and report.status.proxy)
+    balancers = tuple(report.endpoint for report in reports if report.balancer)
+    proxies = (*(report.endpoint for report in reports if report.status and report.status.proxy), *balancers)
     best = max(reports, key=_freshness)
-    assumed = replace(Membership.assumed(endpoints, best.error), proxies=proxies)
+    assumed = replace(Membership.assumed(endpoints, best.error), proxies=proxies, balancers=balancers)
     if best.listed is None:
         learners = {report.endpoint for report in reports if report.status and report.status.learner}
         members = (replace(member, voter=member.endpoint not in learners) for member in assumed.members)

@@ -52,7 +52,10 @@ def limitations(membership: Membership, *, discover: bool = False) -> Iterator[s
             f"({', '.join(member.label for member in unlisted)}), so their state and data are not checked; {remedy}"
         )
     for url in membership.proxies:
-        yield f"{url} is a client agent, not a server: it forwards requests and reports no term"
+        if url in membership.balancers:
+            yield f"{url} is a load balancer or proxy, not a member: different members respond through it"
+        else:
+            yield f"{url} is a client agent, not a server: it forwards requests and reports no term"
     for member in membership.members:
         if member.endpoint is not None and not member.voter:
             yield f"{member.endpoint} is a learner: it has no vote and gets no load"

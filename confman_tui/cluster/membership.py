@@ -29,9 +29,11 @@ class Membership:
     removed: tuple[str, ...] = ()
     """Endpoints whose member was removed for good."""
     proxies: tuple[str, ...] = ()
-    """Endpoints that forward requests and are not members: Consul client agents."""
+    """Endpoints that forward requests and are not members: Consul client agents, and `balancers`."""
     unidentified: tuple[str, ...] = ()
     """Endpoints that are not known to belong to this cluster."""
+    balancers: tuple[str, ...] = ()
+    """Endpoints at which different members responded at the start: load balancers, gateways and proxies."""
 
     @classmethod
     def assumed(cls, endpoints: Sequence[str], unreadable: str = "") -> Membership:
@@ -55,7 +57,7 @@ class Membership:
         matched = {url: unlisted.pop(raft_ids[url]) for url in self.endpoints if raft_ids.get(url) in unlisted}
         for url in self.endpoints:
             advertising = [member for member in unlisted.values() if url in map(normalise, member.client_urls)]
-            if url not in matched and len(advertising) == 1:
+            if url not in (*matched, *self.proxies) and len(advertising) == 1:
                 matched[url] = unlisted.pop(advertising[0].raft_id)
         members = [replace(matched[url], endpoint=url) for url in self.endpoints if url in matched]
         members += sorted(unlisted.values(), key=lambda member: (member.name, member.id))
@@ -72,6 +74,7 @@ class Membership:
             removed=removed,
             proxies=self.proxies,
             unidentified=unidentified,
+            balancers=self.balancers,
         )
 
     @property

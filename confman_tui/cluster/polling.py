@@ -11,7 +11,7 @@ import asyncio
 import contextlib
 import json
 import ssl
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from math import ceil
 
@@ -196,6 +196,8 @@ class _NodePoller:
         return poll if requests == 1 else replace(poll, requests=requests)
 
     async def aclose(self) -> None:
+        self._kept = False
+        self.forget()
         await self._transport.aclose()
 
 
@@ -250,6 +252,8 @@ class Poller:
         self._pollers: dict[str, _NodePoller] = {}
         self._terms: dict[str, int] = {}
         self._skipped: set[str] = set()
+        self.balancers: Collection[str] = ()
+        """Endpoints that get a new connection for each poll, which may lead to another member."""
 
     def start(self) -> None:
         """Begin; needs a running event loop."""
@@ -348,3 +352,5 @@ class Poller:
             return await poller.poll()
         finally:
             late.cancel()
+            if node in self.balancers:
+                await poller.aclose()

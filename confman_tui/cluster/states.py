@@ -60,6 +60,8 @@ class Poll:
     vitals: Vitals | None = None
     check: MemberCheck | None = None
     """The node's latest, on systems that offer one."""
+    response: Poll | None = None
+    """If the endpoint is a load balancer: the poll as the member behind it answered it."""
 
 
 class NodeState(StrEnum):
@@ -128,7 +130,7 @@ STATE_WORDS: dict[NodeState, str] = {
     NodeState.FORMER_LEADER: "was leader",
     NodeState.FOLLOWER: "follower",
     NodeState.LEARNER: "learner",
-    NodeState.PROXY: "client agent",
+    NodeState.PROXY: "proxy",
     NodeState.REMOVED: "removed",
     NodeState.FOLLOWER_OF_DEAD: "follows a dead leader",
     NodeState.STALE_LEADER: "stale leader",

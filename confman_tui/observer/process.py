@@ -27,6 +27,7 @@ from confman_tui.core.child_process.inside import STDIN, end_with_program, keep_
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.observer.balancers import BalancerWatch
 from confman_tui.observer.member_checks import MemberChecker
 from confman_tui.observer.member_tracker import MemberWatch
 from confman_tui.observer.messages import (
@@ -101,6 +102,8 @@ class Watch:
             identify=self._client.headers_instead_of,
             protocol=options.access.protocol,
         )
+        self._balancers = BalancerWatch(self._machine.membership)
+        self._poller.balancers = self._balancers.endpoints
         self._scraper = (
             Scraper(
                 options.nodes,
@@ -253,7 +256,7 @@ class Watch:
         if poll.kind is PollKind.NOT_SENT:
             self._outbox.put(NodePolled(poll))
             return
-        poll = self._members.screen(poll)
+        poll = self._members.screen(self._balancers.screen(poll, self._machine.membership))
         if self._checker is not None:
             poll = self._checker.attach(poll)
         facts = self._machine.apply(poll)

@@ -175,6 +175,8 @@ class Etcd:
     def members(self, body: bytes) -> MemberList:
         """See `ListsMembers`. A member has no name and no client URL until it has started."""
         answer = _parsed(body)
+        if answer["members"] and not any("ID" in member for member in answer["members"]):
+            raise ValueError("a gRPC proxy lists itself instead of the members")
         members = tuple(
             Member(
                 id=_hex(member["ID"]),

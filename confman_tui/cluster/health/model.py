@@ -33,7 +33,7 @@ class Role(StrEnum):
     UNKNOWN = "unknown"
     """It has no endpoint, or does not tell its status."""
     PROXY = "proxy"
-    """An endpoint that forwards requests: a Consul client agent."""
+    """An endpoint that forwards requests: a Consul client agent or a load balancer."""
     REMOVED = "removed"
     """An endpoint whose member has left the cluster."""
 
@@ -66,6 +66,7 @@ class Problem(StrEnum):
     NOT_OBSERVED = "not_observed"
     MEMBERSHIP_UNKNOWN = "membership_unknown"
     NO_METRICS = "no_metrics"
+    BALANCER = "balancer"
     NOT_SERVING = "not_serving"
     MEMBER_STALLED = "member_stalled"
     LINK_DOWN = "link_down"

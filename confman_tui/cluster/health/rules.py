@@ -63,7 +63,7 @@ def blind_spots(
     members: Sequence[MemberHealth], membership: Membership, metrics_hints: Mapping[str, str]
 ) -> Iterator[HealthFinding]:
     """What could not be checked. ``metrics_hints``: how to get the missing metrics, by endpoint."""
-    if unlisted := ", ".join(member.name for member in membership.unlisted):
+    if unlisted := ", ".join(member.name for member in members if not (member.endpoint or member.evidence.responds)):
         text, advice = f"not observed: {unlisted}", "Add them to --nodes, or use --discover."
         yield HealthFinding(Problem.NOT_OBSERVED, Severity.INFO, text, advice)
     if membership.unreadable:

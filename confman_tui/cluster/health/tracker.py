@@ -14,6 +14,7 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.health import rules
 from confman_tui.cluster.health.agreement import Agreement
 from confman_tui.cluster.health.assessment import assess
+from confman_tui.cluster.health.behind_balancers import BehindBalancers, with_response
 from confman_tui.cluster.health.model import SIGNS, ClusterHealth, Evidence, MemberHealth, Role
 from confman_tui.cluster.health.progress import CommitCounter
 from confman_tui.cluster.health.reports import DOUBT_S, STALE_S, Reports
@@ -53,6 +54,7 @@ class HealthTracker:
         self._checks, self._links = checks, links
         self._reports: defaultdict[str, Reports] = defaultdict(Reports)
         self._alarms: tuple[Alarm, ...] = ()
+        self._behind = BehindBalancers()
         self._lock = RLock()
 
     def take_poll(self, poll: Poll) -> bool:
@@ -61,6 +63,8 @@ class HealthTracker:
             reports = self._reports[poll.node]
             alarms, served = set(reports.vitals.alarms or ()), reports.check.serves
             reports.take_poll(poll)
+            if poll.response is not None:
+                self._behind.take(poll.response)
             return alarms != set(reports.vitals.alarms or ()) or served != reports.check.serves
 
     def take_scrape(self, scrape: NodeScrape) -> None:
@@ -90,6 +94,7 @@ class HealthTracker:
         with self._lock:
             membership, has_leader = view.membership, view.leader is not None
             up = [self._reports[node.node] for node in view.nodes if node.state not in NO_ANSWER_STATES]
+            up += self._behind.recent(membership, view.at).values()
             if up:  # losing sight of the cluster does not clear its alarms
                 self._alarms = tuple({alarm for reports in up for alarm in reports.vitals.alarms or ()})
             ahead = max(up, key=lambda reports: reports.vitals.commit_index or 0, default=Reports())
@@ -101,6 +106,7 @@ class HealthTracker:
                 *rules.check_alarms(self._alarms, members, self._limits),
                 *(finding for member in members for finding in rules.check_limits(member, self._limits)),
                 *rules.check_setup(members, membership),
+                *self._behind.findings(membership),
                 *rules.blind_spots(members, membership, hints),
             ]
         health = assess(view.at, members, has_leader=has_leader, may_serve=served or awaited, other_findings=findings)
@@ -199,7 +205,12 @@ class HealthTracker:
         self, member: Member, view: ClusterView, up: Sequence[Reports], listed: Sequence[MemberHealth]
     ) -> MemberHealth:
         """A missing connection shows that it is down. An open one shows nothing: a frozen process keeps it."""
-        contacts = [reports.live_peers for reports in up if view.at - reports.live_peers_at < STALE_S]
+        behind = self._behind.recent(view.membership, view.at)
+        contacts = [
+            reports.live_peers
+            for reports in up
+            if view.at - reports.live_peers_at < STALE_S and self._knows_author(reports, behind)
+        ]
         role, error, evidence = Role.UNKNOWN, "", Evidence()
         if member.label == view.leader:
             role = Role.LEADER
@@ -211,7 +222,18 @@ class HealthTracker:
         elif not member.voter:
             role = Role.LEARNER
         name, alarms = _name(member, view), self._alarms_of(member) or None
-        return MemberHealth(name, None, role, member.voter, member.id, alarms=alarms, error=error, evidence=evidence)
+        known = MemberHealth(name, None, role, member.voter, member.id, alarms=alarms, error=error, evidence=evidence)
+        return with_response(known, behind[member]) if member in behind else known
+
+    def _knows_author(self, reports: Reports, behind: Iterable[Member]) -> bool:
+        """A member's metrics leave out itself. Through a balancer, they count once that member may have responded."""
+        if (
+            reports.poll is None
+            or reports.poll.node not in self._behind.endpoints
+            or reports.metrics.live_peers is None
+        ):
+            return True
+        return any(member.id not in reports.live_peers for member in behind)
 
     def _with_links(
         self, member: MemberHealth, voters: Sequence[MemberHealth], cut: set[frozenset[str]], now: float

@@ -35,13 +35,13 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     absent = await _wait_for_all_caught_up(session, standing, f"{log.count()} writes") if wanted else ()
     reader = ReplicaReader(cluster.client)
     nodes = [node for node in cluster.monitor.view.readable if node not in {one.node for one in absent}]
-    # A client agent has no copy of its own, so it is read only if no server can be.
-    nodes = [node for node in nodes if node not in cluster.monitor.membership.proxies] or nodes
-    absent += await reader.catch_up(nodes, settings.wait_s, session.stop_verifying) if wanted else ()
+    # A client agent or a balancer has no copy of its own, so it is read only if no server can be.
+    servers = [node for node in nodes if node not in cluster.monitor.membership.proxies]
+    absent += await reader.catch_up(servers, settings.wait_s, session.stop_verifying) if wanted else ()
     verification = await verify(
         reader,
         log,
-        [node for node in nodes if node not in {one.node for one in absent}],
+        [node for node in servers or nodes if node not in {one.node for one in absent}],
         mode=settings.verify.mode,
         sample=settings.verify.sample,
         payload_bytes=run.plan.payload_bytes,

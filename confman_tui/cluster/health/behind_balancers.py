@@ -1,0 +1,58 @@
+"""What members have said through a load balancer, each under its own ID. Pure: times are arguments."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from confman_tui.clients.node_names import full_name
+from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Role, Severity
+from confman_tui.cluster.health.reports import Reports
+from confman_tui.cluster.membership import Member, Membership
+from confman_tui.cluster.states import Poll
+
+RECENT_S: Final = 5.0
+"""A member that the balancer has not chosen for this long is unknown again."""
+
+
+class BehindBalancers:
+    """Attributes each response to the member that gave it."""
+
+    def __init__(self) -> None:
+        self.endpoints: set[str] = set()
+        self._reports: dict[str, Reports] = {}
+
+    def take(self, response: Poll) -> None:
+        """Take a `Poll.response`."""
+        self.endpoints.add(response.node)
+        self._reports.setdefault(response.own_name or "", Reports()).take_poll(response)
+
+    def recent(self, membership: Membership, now: float) -> dict[Member, Reports]:
+        """Return the reports of the members that have responded lately."""
+        self._reports = {key: one for key, one in self._reports.items() if one.poll and now - one.poll.sent < RECENT_S}
+        return {one: self._reports[one.raft_id] for one in membership.members if one.raft_id in self._reports}
+
+    def findings(self, membership: Membership) -> Iterator[HealthFinding]:
+        """Say which endpoints are balancers."""
+        for url in sorted(self.endpoints.union(membership.balancers)):
+            text = f"{full_name(url)} is a load balancer or proxy: different members respond through it"
+            advice = "Whether each member serves is checked only at its own address."
+            yield HealthFinding(Problem.BALANCER, Severity.INFO, text, advice, full_name(url))
+
+
+def with_response(member: MemberHealth, reports: Reports) -> MemberHealth:
+    """Add what an unlisted member has said of itself."""
+    poll, vitals = reports.poll, reports.vitals
+    assert poll is not None
+    role = member.role if member.role in (Role.LEADER, Role.LEARNER) else Role.FOLLOWER
+    return replace(
+        member,
+        role=role if poll.ready else Role.NOT_READY,
+        error="" if poll.ready else "it knows no leader",
+        version=vitals.version,
+        term=poll.term,
+        db_bytes=vitals.db_bytes,
+        db_in_use_bytes=vitals.db_in_use_bytes,
+        evidence=replace(member.evidence, responds=True),
+    )

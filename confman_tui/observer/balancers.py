@@ -1,0 +1,49 @@
+"""Recognizes endpoints behind which different members respond, and keeps their polls from counting for one member."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import replace
+
+from confman_tui.clients.node_names import full_name
+from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.states import Poll
+
+RECENT_S = 1.5
+"""How long one member's word on the leader counts while others respond."""
+_SWITCHES = 2
+"""One switch to another member is not enough: two restarted pods may have swapped their addresses."""
+
+
+class BalancerWatch:
+    """Turns the polls of a load balancer, gateway or proxy into those of an endpoint that only forwards requests."""
+
+    def __init__(self, membership: Membership) -> None:
+        self.endpoints = set(membership.balancers)
+        self._responder: dict[str, str] = {}
+        self._switches = Counter[str]()
+        self._recent: dict[tuple[str, str], Poll] = {}
+
+    def screen(self, poll: Poll, membership: Membership) -> Poll:
+        """Return a balancer's poll with the best recent news of the leader, and any other poll unchanged."""
+        responder, node = poll.own_name, poll.node
+        if responder is None or poll.proxy:
+            return poll
+        before, self._responder[node] = self._responder.get(node, responder), responder
+        if before != responder and (not membership.reported or _are_members(membership, before, responder)):
+            self._switches[node] += 1
+            if self._switches[node] >= _SWITCHES:
+                self.endpoints.add(node)
+        if node not in self.endpoints:
+            return poll
+        self._recent = {key: one for key, one in self._recent.items() if poll.sent - one.sent < RECENT_S}
+        self._recent[node, responder] = poll
+        # A member that is cut off knows no leader, which says nothing of the others.
+        responses = [one for one in self._recent.values() if one.node == node]
+        best = max(responses, key=lambda one: (one.ready, one.term or 0, one.sent))
+        forwarded = replace(poll, own_name=f"balancer {full_name(node)}", proxy=True, learner=False, response=poll)
+        return replace(forwarded, role="follower", ready=best.ready, leader=best.leader, term=None, vitals=None)
+
+
+def _are_members(membership: Membership, *raft_ids: str) -> bool:
+    return {member.raft_id for member in membership.members}.issuperset(raft_ids)
