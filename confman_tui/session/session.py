@@ -33,9 +33,9 @@ from confman_tui.session.saving.run_keeping import RunKeeping
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.target.connect_errors import environment_hint
 from confman_tui.session.target.connection import Connection, MakeDemo, start_demo
+from confman_tui.session.target.data_hashes import with_data_compared
 from confman_tui.session.target.identify import find_cluster
 from confman_tui.session.target.one_cluster import refuse_contradictions
-from confman_tui.session.watch.data_hashes import with_data_compared
 from confman_tui.session.workers import SETTLE_S, WorkerWait, worker_plan
 from confman_tui.settings import Settings, volume
 from confman_tui.settings.setting import MONITORING

@@ -16,7 +16,7 @@ from confman_tui.results.tables.health_tables import findings_table, health_head
 from confman_tui.session.session import Session
 from confman_tui.session.target.connect_errors import ignored_variables, why_no_leader
 from confman_tui.session.target.connection import Connection
-from confman_tui.session.watch.data_hashes import with_data_compared
+from confman_tui.session.target.data_hashes import with_data_compared
 from confman_tui.session.watch.unlisted import UnlistedMembers
 
 MIN_S = 0.3

@@ -1,4 +1,4 @@
-"""Compares hashes of the members' data, for `status`."""
+"""Compares hashes of the members' data, for `status` and before the first write."""
 
 from __future__ import annotations
 
