@@ -68,8 +68,8 @@ def test_a_drill_over_slow_links_is_judged_and_loses_nothing(hosts, how):
     ("ends", "works", "confirmed_by"),
     [
         ("leader from follower", True, "polls"),
-        ("follower from follower", True, "command"),
-        ("leader from follower", False, ""),
+        pytest.param("follower from follower", True, "command", marks=pytest.mark.slow),
+        pytest.param("leader from follower", False, "", marks=pytest.mark.slow),
     ],
 )
 def test_a_partition_by_command_is_observed_where_polls_can_show_it(hosts, ends, works, confirmed_by):

@@ -111,15 +111,16 @@ def test_ten_isolation_rounds_agree_with_an_independent_writer(tmp_path):
         finally:
             stop.set()
             writer.join()
+    elections = [one for one in result.elections if one.new_leader != one.old_leader]  # not a stall of one leader
     steps = [(end - start, new > old) for (start, old), (end, new) in itertools.pairwise(acknowledged)]
     gaps = [seconds for seconds, elected in steps if elected]
     print("longest gap within a term:", max(seconds for seconds, elected in steps if not elected))
-    for election, gap in zip(result.elections, gaps, strict=False):
+    for election, gap in zip(elections, gaps, strict=False):
         print(f"{election.cause}: {election.write_downtime_s} ± {election.uncertainty_s} s, independent {gap:.3f} s")
     assert result.passed, result.summary
     assert result.json["verification"]["acknowledged"] > result.json["verification"]["lost"] == 0
-    assert [election.cause for election in result.elections] == ["injected"] * 10
+    assert [election.cause for election in elections] == ["injected"] * 10
     # The gap includes a wait for the next write at each end, and every third write goes to the old leader.
     overshoot_s = 3 * statistics.median(seconds for seconds, _ in steps)
-    for election, gap in zip(result.elections, gaps, strict=True):
+    for election, gap in zip(elections, gaps, strict=True):
         assert gap - overshoot_s - election.uncertainty_s <= election.write_downtime_s <= gap + election.uncertainty_s
