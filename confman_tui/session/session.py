@@ -400,6 +400,8 @@ class Session:
         held = self.connection
         if held is None or not held.dataset.dirty or held.data_is_temporary:
             return ""
+        if not held.system.facts.lists_keys:
+            return "keys that begin with bench- stay on the cluster; remove them with the system's own tools"
         return (
             f"{len(held.dataset.namespaces)} namespaces bench-{held.dataset.tier.name}-… stay on the cluster; "
             "`confman-tui clean` removes them"

@@ -93,6 +93,11 @@ class Reports:
             self.live_peers, self.live_peers_at = metrics.live_peers, scrape.at
             self.peers_since = min(self.peers_since, scrape.at)
 
+    @property
+    def checks_show_nothing(self) -> bool:
+        """Whether it was checked, but has neither served nor failed a request."""
+        return self.check.at > 0 and self.check.serves is None and self.served_at == -inf and not self.failed_checks
+
     def responds_without_status(self) -> bool | None:
         """For a node whose polls time out: whether it responds to other requests. Unknown at first."""
         if self.failed_at - self.failing_since < DOUBT_S:

@@ -15,7 +15,16 @@ from confman_tui.cluster.health import rules
 from confman_tui.cluster.health.agreement import Agreement
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.behind_balancers import BehindBalancers, with_response
-from confman_tui.cluster.health.model import SIGNS, ClusterHealth, Evidence, MemberHealth, Role
+from confman_tui.cluster.health.model import (
+    SIGNS,
+    ClusterHealth,
+    Evidence,
+    HealthFinding,
+    MemberHealth,
+    Problem,
+    Role,
+    Severity,
+)
 from confman_tui.cluster.health.progress import CommitCounter
 from confman_tui.cluster.health.reports import DOUBT_S, STALE_S, Reports
 from confman_tui.cluster.membership import Member
@@ -40,6 +49,12 @@ _ROLES: Final = {
     NodeState.PROXY: Role.PROXY,
     NodeState.REMOVED: Role.REMOVED,
 }
+_NONE_SEEN_TO_SERVE: Final = HealthFinding(
+    Problem.NOT_OBSERVED,
+    Severity.DEGRADED,
+    "no member was seen to serve: all refused the read that checks it",
+    "Check the credentials, and any --system-option.",
+)
 
 
 class HealthTracker:
@@ -102,7 +117,10 @@ class HealthTracker:
             served, awaited = self._service(view)
             members = self._members(view, up, commits, served or awaited)
             hints = {url: reports.metrics_hint for url, reports in self._reports.items() if reports.metrics_hint}
+            ready = [self._reports[url] for url in view.ready]
+            refused = bool(ready) and all(one.checks_show_nothing for one in ready)
             findings = [
+                *([_NONE_SEEN_TO_SERVE] if refused and has_leader else ()),
                 *rules.check_alarms(self._alarms, members, self._limits),
                 *(finding for member in members for finding in rules.check_limits(member, self._limits)),
                 *rules.check_setup(members, membership),
@@ -114,6 +132,7 @@ class HealthTracker:
             member.endpoint and ((member.works is None and not member.error) or member.evidence.unconfirmed_links)
             for member in members
         )
+        outstanding &= not (refused and all(one.check.at > one.named_since + DOUBT_S for one in ready))
         return replace(
             health, commits_per_s=commits.rate() if has_leader else None, settled=not (outstanding or awaited)
         )
@@ -270,5 +289,5 @@ def _name(member: Member, view: ClusterView) -> str:
 
 def _error(node: NodeView) -> str:
     if node.state is NodeState.NOT_READY:
-        return "it has no vote" if node.names_leader else "it knows no leader"
+        return line(node.detail) or ("it has no vote" if node.names_leader else "it knows no leader")
     return line(node.detail or STATE_WORDS[node.state], 200)
