@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import sys
-
-from confman_tui.cli import main
+from confman_tui.__main__ import main
 from confman_tui.session.saving.run_keeping import RunKeeping
 
 
@@ -14,4 +12,4 @@ def begin_run(*_: object, **__: object) -> None:
 
 if __name__ == "__main__":
     RunKeeping.begin_run = begin_run  # type: ignore[method-assign]
-    sys.exit(main())
+    main()

@@ -14,6 +14,7 @@ from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds, wrapped
 from confman_tui.results.store.families import folded_steps, step_value, steps_text
+from confman_tui.results.store.loader import OpenedRun, open_run
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_under_way
 from confman_tui.results.tables.drill_table import drill_table
@@ -95,20 +96,16 @@ def state_of(run: Manifest) -> str:
 
 def shown(run: StoredRun) -> str:
     """The details of one run: how it was measured, its table, its files."""
-    try:
-        table = _table(run)
-    except ResultsError as error:
-        table = wrapped(str(error))
+    table = _table(open_run(run))
     return "\n".join([kept_table(run).text(), *(["", table] if table else [])])
 
 
-def _table(run: StoredRun) -> str:
-    if (drill := run.drill()) is not None:
-        return drill_table(drill)
-    if (series := run.series()) is not None:
-        return series_table(series)
-    result = run.result()
-    return results_table([result]) if result is not None else ""
+def _table(run: OpenedRun) -> str:
+    if run.drill is not None:
+        return drill_table(run.drill)
+    if run.series is not None:
+        return series_table(run.series)
+    return "\n".join(map(wrapped, run.problems)) or (results_table([run.result]) if run.result else "")
 
 
 def shown_as_json(run: StoredRun) -> str:

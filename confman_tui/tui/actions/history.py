@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.store.run_folder import EVENTS
 from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.kept_runs import replaying
-from confman_tui.tui.kept_runs.replaying import FILE
 from confman_tui.tui.keys.availability import why_no_reading
 
 
@@ -31,7 +31,7 @@ class HistoryActions(BaseApp):
             self.say(reason, "warning")
             return
         try:
-            run.path(FILE)
+            run.path(EVENTS)
         except ResultsError as error:
             self.say(f"No replay: {error}", "warning")
             return

@@ -16,11 +16,12 @@ from confman_tui.cluster.elections import Election
 from confman_tui.results.comparison.model import Verdict
 from confman_tui.results.comparison.table import comparison_table, opening
 from confman_tui.results.graphs.of_comparison import comparison_graphs
+from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars, cause
-from confman_tui.tui.kept_runs.reading import ComparedRuns, OpenedRun
+from confman_tui.tui.kept_runs.reading import ComparedRuns
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.sheet import Sheet, said
 from confman_tui.tui.text import clean

@@ -10,8 +10,7 @@ from pathlib import Path
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.latencies import Latencies
-from confman_tui.results.store.loader import OpenedRun as OpenedRun
-from confman_tui.results.store.loader import open_run
+from confman_tui.results.store.loader import OpenedRun, open_run
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_under_way
 from confman_tui.tui.kept_runs.listing import RunRow
 

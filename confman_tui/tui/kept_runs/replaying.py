@@ -14,8 +14,6 @@ from textual.app import App, SuspendNotSupported
 from confman_tui.core.child_process.start import environment
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
 
-FILE = "events.ndjson.gz"
-"""The run that is replayed."""
 _ENDS_WITHIN_S = 2.0
 """How long a replay may take to end after it was asked to."""
 
