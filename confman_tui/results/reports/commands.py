@@ -42,7 +42,7 @@ def run_report(settings: Settings) -> tuple[str, int]:
         raise UsageError(f"{PROGRAM} {REPORT} takes at most {_MOST_RUNS} runs, not {len(settings.words)}")
     store = RunStore(settings.output_dir)
     format = settings.format or HTML
-    if _names_two_sides(settings.words):
+    if _names_two_sides(store, settings.words):
         old, new = sides_of(store, settings.words)
         runs = (*old, *new)
         if format == JUNIT:
@@ -62,6 +62,8 @@ def run_report(settings: Settings) -> tuple[str, int]:
     return "\n".join(said), EXIT_OK
 
 
-def _names_two_sides(words: Sequence[str]) -> bool:
-    """Return whether the words are ``A..B``, as opposed to a path such as ``../run``."""
+def _names_two_sides(store: RunStore, words: Sequence[str]) -> bool:
+    """Return whether the words are two labels or ``A..B``, as opposed to a path such as ``../run``."""
+    if len(words) == 2:
+        return all(map(store.labelled, words))
     return len(words) == 1 and BETWEEN in words[0] and not os.path.isdir(words[0])  # noqa: PTH112 (Path raises for a long name)

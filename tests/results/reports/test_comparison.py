@@ -50,6 +50,7 @@ def test_the_page_has_verdict_differences_table_and_graphs_in_this_order(tmp_pat
     page = (tmp_path / "report.html").read_text(encoding="utf-8")
     assert in_order(page, "✕ worse", "What differed", "fsync", "bbbbbbbbbb", "95 % interval", "Throughput by run")
     text = report(tmp_path, "before..after", "--format", "markdown")
+    assert text == report(tmp_path, "before", "after", "--format", "markdown")
     assert in_order(text, "## before → after", "**❌ worse**", "| fsync | off | on |", "| throughput req/s |")
 
 
