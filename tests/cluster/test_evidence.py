@@ -1,0 +1,141 @@
+"""From polls, checks and scrapes to the evidence: each gray failure, and the hiccup that looks like it."""
+
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
+from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.health.tracker import HealthTracker
+from confman_tui.cluster.states import MemberCheck, Poll, PollKind
+from confman_tui.cluster.view import ViewMachine
+from confman_tui.faults.fault_log import FaultLog
+from confman_tui.faults.quorum import quorum_risk
+from confman_tui.results.tables.health_tables import health_headline
+from confman_tui.systems.etcd_health import LIMITS
+from confman_tui.systems.vitals import Vitals
+from tests.support.health import URLS, view_of
+
+
+class Cluster:
+    """Three etcd members under load, led by the first. A test overrides what a member reports."""
+
+    def __init__(self):
+        self.machine = ViewMachine(view_of("Lff").membership)
+        self.tracker = HealthTracker(LIMITS, checks=True, links=True)
+        self.now, self.index = 100.0, 50
+        self.log = FaultLog(self.machine.view(self.now), health=self.tracker)
+        self.states = set()
+        self.run(2)
+
+    def run(self, seconds, writes=1, **overrides):
+        for _ in range(round(seconds * 4)):
+            self.now, self.index = self.now + 0.25, self.index + writes
+            for place in range(3):
+                self._report(place, **overrides.get(f"n{place + 1}", {}))
+            self.log.observe(self.machine.view(self.now))
+            health = self.tracker.assess(self.log.view)
+            self.states.add(health.state)
+        return health
+
+    def _report(self, place, *, serves=True, silent=False, responds=True, leader="0", peers="012", **vitals):
+        url, checked = URLS[place], self.now // 1 - 0.1
+        check = MemberCheck(checked, checked * responds, serves)
+        poll = Poll(url, self.now, self.now + 0.001, PollKind.TIMEOUT, detail="timed out", check=check)
+        if not silent:
+            index = self.index
+            poll = replace(poll, kind=PollKind.ANSWER, ready=True, term=2, leader=leader, own_name=str(place))
+            vitals = replace(Vitals(commit_index=index, applied_index=index, revision=index), **vitals)
+            poll = replace(poll, role="leader" if leader == str(place) else "follower", vitals=vitals)
+            metrics = HealthMetrics(live_peers=tuple(f"a{peer}" for peer in peers))
+            self.tracker.take_scrape(NodeScrape(url, self.now, health=metrics))
+        self.machine.apply(poll)
+        self.tracker.take_poll(poll)
+
+    def risk(self):
+        return quorum_risk(self.log, FaultKind.KILL, URLS[0])
+
+
+FAILS, SILENT = {"serves": False}, {"silent": True, "serves": False, "responds": False}
+STUCK = {"applied_index": 58, "commit_index": 58, "revision": 58}
+
+
+@pytest.fixture
+def cluster():
+    return Cluster()
+
+
+def test_a_working_cluster_has_all_its_evidence(cluster):
+    health = cluster.run(10)
+    assert (cluster.states, health.tolerates, health.not_checked, cluster.risk()) == ({"healthy"}, 1, (), "")
+
+
+@pytest.mark.parametrize(
+    ("overrides", "state", "kind", "risk"),
+    [
+        ({"n3": FAILS}, "degraded", "member_stalled", ":6300 is not serving"),
+        ({"n3": STUCK}, "degraded", "member_stalled", ":6300 is not applying the log"),
+        ({"n3": SILENT}, "degraded", "member_down", ":6300 is unresponsive"),
+        ({"n3": {"peers": "0"}}, "degraded", "link_down", "between :6200 and :6300 is down"),
+        ({"n1": FAILS, "n2": FAILS, "n3": FAILS}, "unavailable", "not_serving", ":6200 is not serving"),
+        ({"n2": {"silent": True}, "n3": {"silent": True}}, "degraded", "member_not_ready", "unresponsive"),
+    ],
+)
+def test_a_lasting_failure_is_found_and_a_brief_one_is_only_unknown(cluster, overrides, state, kind, risk):
+    cluster.run(1, **overrides)
+    cluster.run(3)
+    assert cluster.states == {"healthy"}
+    health = cluster.run(6, **overrides)
+    assert (health.state, health.findings[0].kind, health.tolerates) == (state, kind, 0)
+    assert risk in cluster.risk()
+    assert (cluster.run(3).findings, cluster.risk()) == ((), "")
+
+
+def test_no_fault_is_safe_while_the_evidence_is_unknown(cluster):
+    health = cluster.run(1, n3=FAILS)
+    assert (health.settled, health.tolerates, health.not_checked) == (False, 0, ("serves (n3)",))
+    assert ":6300 is not observed to be serving" in cluster.risk()
+
+
+def test_acknowledged_writes_outweigh_checks_that_time_out(cluster):
+    for _ in range(6):
+        cluster.run(1, n3=FAILS)
+        cluster.tracker.take_successes({URLS[2]: cluster.now})
+    assert (cluster.states, cluster.risk()) == ({"healthy"}, "")
+
+
+def test_an_unreachable_leader_leads_while_its_followers_serve(cluster):
+    health = cluster.run(6, n1=SILENT)
+    assert (cluster.log.view.leader, cluster.log.view.write_endpoint) == URLS[:2]
+    assert (health.state, health.members[0].role) == ("degraded", "leader")
+    assert "unavailable" not in cluster.states
+    health = cluster.run(3, n1=SILENT, n2=FAILS, n3=FAILS)
+    assert (cluster.log.view.leader, health.state, health.findings[0].kind) == (None, "unavailable", "no_leader")
+
+
+def test_diverged_data_is_remembered_under_load_until_the_members_agree(cluster):
+    assert not cluster.run(1, writes=0, n3={"revision": 1}).contradictions
+    (finding,) = cluster.run(2, writes=0, n3={"revision": 1}).contradictions
+    assert finding.text.startswith("the data of n3 has diverged from n1, n2")
+    assert cluster.run(3).state == "unavailable"
+    assert cluster.run(1, writes=0).state == "healthy"
+
+
+def test_two_leaders_are_a_split_brain_only_if_both_serve(cluster):
+    assert not cluster.run(6, n3={"leader": "2", **FAILS}).contradictions
+    health = cluster.run(2, n3={"leader": "2"})
+    assert [finding.kind for finding in health.contradictions] == ["split_brain"]
+    assert "split brain: (n1, n2) and (n3)" in cluster.risk()
+
+
+def test_our_own_partition_counts_before_the_members_report_it(cluster):
+    cluster.log.record(Fault(FaultKind.PARTITION, URLS[1], cluster.now, "you", peer=URLS[2]))
+    assert cluster.run(0.25).tolerates == 0
+    assert "link between :6200 and :6300 is down" in cluster.risk()
+
+
+@pytest.mark.parametrize("unreadable", ["", "permission denied"])
+def test_two_endpoints_are_not_called_the_whole_cluster_without_a_member_list(unreadable):
+    view = view_of("Lf")
+    view = replace(view, known_membership=view.membership.assumed(URLS[:2], unreadable))
+    assert "2 up, cluster size unknown" in health_headline(HealthTracker(LIMITS).assess(view))

@@ -1,0 +1,84 @@
+"""Failure tolerance and the fault guard against brute force over all failures."""
+
+from itertools import combinations
+
+import pytest
+from hypothesis import example, given, settings
+from hypothesis import strategies as st
+
+from confman_tui.cluster.health.assessment import assess
+from confman_tui.cluster.health.model import Evidence, MemberHealth, Role
+from confman_tui.faults.quorum import risk_of_losing
+from tests.support.health import URLS
+
+SIGN = st.sampled_from([True] * 10 + [False, None])
+
+
+@st.composite
+def clusters(draw):
+    """Whether each member votes, its signs (responds, serves, progresses), and the state of each link."""
+    count = draw(st.integers(1, 5) | st.just(5))
+    votes = [True, *(draw(st.sampled_from([True] * 7 + [False])) for _ in range(count - 1))]
+    signs = [draw(st.just((True, True, True)) | st.tuples(SIGN, SIGN, SIGN)) for _ in range(count)]
+    return votes, signs, {pair: draw(SIGN) for pair in combinations(range(count), 2)}
+
+
+def health_of(votes, signs, links):
+    def peers(place, state):
+        # Only one end reports a link: that must be enough.
+        return tuple(f"n{high}" for (low, high), found in links.items() if low == place and found is state)
+
+    members = [
+        MemberHealth(
+            f"n{place}",
+            URLS[place],
+            Role.FOLLOWER if place else Role.LEADER,
+            votes[place],
+            evidence=Evidence(
+                *signs[place],
+                agrees=True,
+                cut_from=peers(place, False),
+                unconfirmed_links=peers(place, None),
+                unobservable=(),
+            ),
+        )
+        for place in range(len(votes))
+    ]
+    return assess(0.0, members, has_leader=True)
+
+
+def survives(votes, signs, links, failed, good=(True,)):
+    left = [place for place, votes_ in enumerate(votes) if votes_ and place not in failed]
+    return any(
+        all(sign in good for place in group for sign in signs[place])
+        and all(links[pair] in good for pair in combinations(group, 2))
+        for group in combinations(left, sum(votes) // 2 + 1)
+    )
+
+
+def tolerance(votes, signs, links, good):
+    counts = range(len(votes) + 1)
+    safe = (all(survives(votes, signs, links, set(one), good) for one in combinations(counts[:-1], n)) for n in counts)
+    return max(0, sum(safe) - 1)
+
+
+FOLLOWERS_APART = [True] * 3, [(True, True, True)] * 3, {(0, 1): True, (0, 2): True, (1, 2): False}
+
+
+@pytest.mark.heavy
+@settings(max_examples=500)
+@given(clusters())
+@example(FOLLOWERS_APART)
+def test_tolerance_and_guard_agree_with_brute_force(cluster):
+    votes, signs, links = cluster
+    health = health_of(*cluster)
+    leader_hangs = signs[0][1] is False and not any(serves for _, serves, _ in signs)
+    assert health.tolerates == tolerance(*cluster, (True,))
+    assert health.tolerates_at_most == (0 if leader_hangs else tolerance(*cluster, (True, None)))
+    for place in range(len(votes)):
+        assert (risk_of_losing(health, URLS[place], {}) == "") == survives(*cluster, {place})
+    assert (health.state == "healthy") == all(False not in one for one in (*signs, links.values()))
+
+
+def test_the_guard_names_the_link():
+    assert "the link between :6200 and :6300 is down" in risk_of_losing(health_of(*FOLLOWERS_APART), URLS[0], {})

@@ -1,0 +1,125 @@
+"""Real etcd members that name their leader, but don't work or contradict each other."""
+
+import json
+from base64 import b64encode
+from contextlib import ExitStack, suppress
+
+import httpx
+import pytest
+
+from confman_tui.demo.etcd import EtcdCluster
+from tests.support.etcd_members import etcd_members
+from tests.support.hanging_disk import hanging
+from tests.support.health import events_of, status_of
+from tests.support.program import StartedProgram, run
+from tests.support.server_ports import server_port
+from tests.support.waiting import DEADLINE_S, wait_for
+
+pytestmark = pytest.mark.etcd
+
+
+def send(url, path, **body):
+    """Send a request that may hang."""
+    with suppress(httpx.TimeoutException):
+        return httpx.post(f"{url}/v3/{path}", json=body, timeout=1, trust_env=False).json()
+    return None
+
+
+def kinds(status):
+    return [finding["kind"] for finding in status["findings"] if finding["severity"] in ("critical", "degraded")]
+
+
+def damage(cluster, member, old, new):
+    member.process.terminate()
+    member.process.wait()
+    database = member.folder / member.name / "member/snap/db"
+    database.write_bytes(database.read_bytes().replace(old, new))
+    member.start(cluster.members, "existing")
+    cluster.call(member, "kv/range", key="AA==")
+
+
+def test_a_follower_whose_disk_hangs_is_no_spare_and_stops_a_fault(tmp_path):
+    with etcd_members() as cluster:
+        leader, stuck = cluster.leader(), cluster.followers()[0]
+        with hanging(stuck.process):
+            cluster.call(leader, "kv/put", key="YQ==")
+            code, status = status_of(cluster.urls, tmp_path)
+            assert (code, status["health"], status["failure_tolerance"]) == (14, "degraded", 0)
+            assert status["findings"][0]["subject"] == stuck.name
+            flags = ["--headless", "--scenario", "write-1u", "--duration", "6s", "--wait", "2s", "--yes"]
+            flags += ["--faults", "1s kill leader for 1s", "--host", leader.url, "--nodes", ",".join(cluster.urls)]
+            flags += ["--kill-cmd", f"touch {tmp_path}/killed{{number}}", "--restart-cmd", "true {number}"]
+            done = run(flags, tmp_path, timeout_s=3 * DEADLINE_S)
+    assert "only 1 of 3 voters would be left" in done.stderr
+    assert not list(tmp_path.glob("killed*"))
+
+
+def test_a_single_member_whose_disk_hangs_is_still_etcd(tmp_path):
+    with etcd_members(1) as cluster, hanging(cluster.members[0].process):
+        wait_for(lambda: not send(cluster.urls[0], "kv/put", key="YQ==") and not send(cluster.urls[0], "maintenance/status"))
+        code, status = status_of(cluster.urls, tmp_path)
+    assert (code, status["system"], status["health"]) == (14, "etcd", "unavailable")
+    assert status["members"][0]["evidence"]["responds"] is True
+
+
+def test_a_leader_that_is_defragmented_still_leads(tmp_path):
+    with etcd_members() as cluster:
+        leader = cluster.leader()
+        watch = StartedProgram(["watch", "--json", "--nodes", ",".join(cluster.urls)], tmp_path)
+        try:
+            wait_for(lambda: events_of(watch, "health"), watch.said)
+            with hanging(leader.process, "rename,renameat,renameat2"):
+                send(leader.url, "maintenance/defragment")
+                wait_for(lambda: "member_stalled" in kinds(events_of(watch, "health")[-1]), watch.said)
+                healths = events_of(watch, "health")
+        finally:
+            watch.process.kill()
+    assert {health["health"] for health in healths} == {"healthy", "degraded"}
+    assert [member["name"] for member in healths[-1]["members"] if member["role"] == "leader"] == [leader.name]
+
+
+def test_diverged_data_is_found_by_hashes_and_by_revisions(tmp_path):
+    key = b64encode(b"setting-1").decode()
+    with etcd_members() as cluster:
+        leader, odd = cluster.leader(), cluster.followers()[0]
+        cluster.call(odd, "kv/put", key=key)
+        code, status = status_of(cluster.urls, tmp_path, "--compare-data", "--protocol", "grpc")
+        assert (code, status["not_checked"]) == (0, [])
+        damage(cluster, odd, b"setting-", b"setling-")
+        code, status = status_of(cluster.urls, tmp_path)
+        assert (code, kinds(status)) == (14, ["data_diverged"])
+        assert f"the data of {odd.name} has diverged" in status["findings"][0]["text"]
+        cluster.call(leader, "kv/deleterange", key=key)
+        done = run(["watch", "--json", "--for", "5s", "--nodes", ",".join(cluster.urls)], tmp_path)
+    assert done.returncode == 14
+    assert "revisions" in json.loads(done.stdout.splitlines()[-1])["reasons"][0]
+
+
+def test_a_member_that_was_forced_to_be_a_new_cluster_is_a_split_brain(tmp_path, monkeypatch):
+    with etcd_members() as cluster:
+        rogue = cluster.followers()[0]
+        rogue.kill()
+        rogue.peer_url = f"http://127.0.0.1:{server_port()}"
+        with monkeypatch.context() as patched:
+            patched.setenv("ETCD_FORCE_NEW_CLUSTER", "true")
+            rogue.start([rogue])
+        cluster.call(rogue, "kv/put", key="YQ==")
+        code, status = status_of(cluster.urls, tmp_path)
+    assert (code, kinds(status)[0], status["failure_tolerance"]) == (14, "split_brain", 0)
+
+
+def test_followers_that_cannot_reach_each_other_tolerate_no_failure(tmp_path):
+    with EtcdCluster(relay=True) as cluster:
+        assert cluster.wait_ready(DEADLINE_S)
+        code, status = status_of(cluster.urls, tmp_path)
+        assert (code, status["failure_tolerance"]) == (0, 1)
+        followers = [member["endpoint"] for member in status["members"] if member["role"] == "follower"]
+        cluster.partition(*followers)
+
+        def is_apart(url):
+            lines = httpx.get(f"{url}/metrics", trust_env=False).text.splitlines()
+            return any(line.startswith("etcd_network_active_peers") and line.endswith(" 0") for line in lines)
+
+        wait_for(lambda: all(map(is_apart, followers)), "the link is reported as down")
+        code, status = status_of(cluster.urls, tmp_path)
+    assert (code, kinds(status), status["failure_tolerance"]) == (14, ["link_down"], 0)

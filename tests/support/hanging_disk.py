@@ -1,0 +1,32 @@
+"""Delays a server's system calls with strace."""
+
+import shutil
+import subprocess
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+
+from tests.support.waiting import wait_for
+
+
+@contextmanager
+def hanging(process, calls="fsync,fdatasync"):
+    """Within the context, none of these calls of the process returns."""
+    if shutil.which("strace") is None:
+        pytest.skip("no strace on the PATH")
+    flags = ["-f", "-qq", "-o", "/dev/null", "-e", f"trace={calls}", "-e", f"inject={calls}:delay_enter=200s"]
+    tracer = subprocess.Popen(["strace", *flags, "-p", str(process.pid)], stderr=subprocess.DEVNULL)
+
+    def attached():
+        threads = Path(f"/proc/{process.pid}/task").glob("*/status")
+        return all(f"TracerPid:\t{tracer.pid}\n" in status.read_text() for status in threads)
+
+    try:
+        wait_for(lambda: tracer.poll() is not None or attached(), "strace attaches")
+        if tracer.poll() is not None:
+            pytest.skip("strace may not attach")
+        yield
+    finally:
+        tracer.kill()
+        tracer.wait()
