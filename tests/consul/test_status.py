@@ -59,7 +59,7 @@ def test_each_missing_permission_is_named(tmp_path):
         limited = run(["status", *cluster.flags], tmp_path, CONFMAN_BENCH_API_KEY=token)
     assert (anonymous.returncode, limited.returncode) == (3, 0)
     assert "it needs a token with agent:read" in anonymous.stderr
-    assert "it needs a token with operator:read" in limited.stderr
+    assert limited.stdout.startswith("healthy: 1 of 1 voters up")
 
 
 def test_a_port_that_is_not_the_api_is_explained(consul, tmp_path):

@@ -56,7 +56,9 @@ def test_a_follower_whose_disk_hangs_is_no_spare_and_stops_a_fault(tmp_path):
 
 def test_a_single_member_whose_disk_hangs_is_still_etcd(tmp_path):
     with etcd_members(1) as cluster, hanging(cluster.members[0].process):
-        wait_for(lambda: not send(cluster.urls[0], "kv/put", key="YQ==") and not send(cluster.urls[0], "maintenance/status"))
+        wait_for(
+            lambda: not send(cluster.urls[0], "kv/put", key="YQ==") and not send(cluster.urls[0], "maintenance/status")
+        )
         code, status = status_of(cluster.urls, tmp_path)
     assert (code, status["system"], status["health"]) == (14, "etcd", "unavailable")
     assert status["members"][0]["evidence"]["responds"] is True

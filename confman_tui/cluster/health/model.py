@@ -220,7 +220,13 @@ class ClusterHealth:
         signs = [
             f"{sign} ({', '.join(who)})" if len(who) < len(voters) else sign for sign, who in unknown.items() if who
         ]
-        return (*signs, *filter(None, [self.data_not_compared]))
+        size = "cluster size (the given nodes count as its voters)" * self.size_assumed
+        return (*signs, *filter(None, (size, self.data_not_compared)))
+
+    @property
+    def size_assumed(self) -> bool:
+        """Whether there is no member list, so that the endpoints stand for the members."""
+        return any(member.id == member.endpoint for member in self.members)
 
     def member(self, endpoint: str) -> MemberHealth | None:
         """The member at this endpoint."""

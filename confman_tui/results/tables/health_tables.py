@@ -25,7 +25,7 @@ def health_headline(health: ClusterHealth) -> str:
         return f"{health.state}: {health.findings[0].text}"
     works = [member.works for member in health.members if member.voter]
     voters = f"{works.count(True)} of {len(works)} voters up"
-    if _size_unknown(health):
+    if _size_unknown(health) or (health.size_assumed and len(works) < 3):
         voters = f"{works.count(True)} up, cluster size unknown"
     unknown = f", {works.count(None)} not observed" if None in works else ""
     return f"{health.state}: {voters}{unknown}, {tolerance_text(health)}"
