@@ -47,7 +47,7 @@ def test_a_follower_whose_disk_hangs_is_no_spare_and_stops_a_fault(tmp_path):
             assert (code, status["health"], status["failure_tolerance"]) == (14, "degraded", 0)
             assert status["findings"][0]["subject"] == stuck.name
             flags = ["--headless", "--scenario", "write-1u", "--duration", "6s", "--wait", "2s", "--yes"]
-            flags += ["--faults", "1s kill leader for 1s", "--host", leader.url, "--nodes", ",".join(cluster.urls)]
+            flags += ["--faults", "kill leader @1s for 1s", "--host", leader.url, "--nodes", ",".join(cluster.urls)]
             flags += ["--kill-cmd", f"touch {tmp_path}/killed{{number}}", "--restart-cmd", "true {number}"]
             done = run(flags, tmp_path, timeout_s=3 * DEADLINE_S)
     assert "only 1 of 3 voters would be left" in done.stderr
@@ -116,12 +116,22 @@ def test_followers_that_cannot_reach_each_other_tolerate_no_failure(tmp_path):
         code, status = status_of(cluster.urls, tmp_path)
         assert (code, status["failure_tolerance"]) == (0, 1)
         followers = [member["endpoint"] for member in status["members"] if member["role"] == "follower"]
+        # Over Unix sockets etcd has no read timeout, so it notices only a link that never comes up.
+        cluster.kill(followers[1])
         cluster.partition(*followers)
-
-        def is_apart(url):
-            lines = httpx.get(f"{url}/metrics", trust_env=False).text.splitlines()
-            return any(line.startswith("etcd_network_active_peers") and line.endswith(" 0") for line in lines)
-
-        wait_for(lambda: all(map(is_apart, followers)), "the link is reported as down")
+        cluster.restart(followers[1])
+        assert cluster.wait_ready(DEADLINE_S)
         code, status = status_of(cluster.urls, tmp_path)
     assert (code, kinds(status), status["failure_tolerance"]) == (14, ["link_down"], 0)
+
+
+def test_members_whose_gateway_has_no_free_stream_still_make_a_quorum(tmp_path, monkeypatch):
+    monkeypatch.setenv("ETCD_MAX_CONCURRENT_STREAMS", "4")
+    with etcd_members() as cluster, httpx.Client(trust_env=False, timeout=DEADLINE_S) as http, ExitStack() as watches:
+        for member in [cluster.leader(), cluster.followers()[0]] * 4:
+            watches.enter_context(
+                http.stream("POST", f"{member.url}/v3/watch", json={"create_request": {"key": "YQ=="}})
+            )
+        code, status = status_of(cluster.urls, tmp_path, "--protocol", "http")
+    assert (code, status["health"], kinds(status)) == (14, "degraded", ["member_not_ready"] * 2)
+    assert [member["evidence"]["serves"] for member in status["members"]] == [True] * 3
