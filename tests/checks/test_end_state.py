@@ -1,8 +1,12 @@
 """When the end of a run gives a warning."""
 
+from dataclasses import replace
+
 import pytest
 
-from confman_tui.checks.end_state import end_state_finding
+from confman_tui.checks.end_state import end_state_finding, member_problems
+from confman_tui.cluster.health.model import ClusterHealth, Evidence, MemberHealth, Role
+from tests.support.health import URLS, view_of
 
 
 @pytest.mark.parametrize("open_outage_s", [0.0, 1.9])
@@ -15,3 +19,22 @@ def test_the_outage_comes_before_the_nodes_and_neither_changes_the_exit_code():
     assert (finding.reason.code, finding.reason.word) == (0, "writes did not resume")
     assert finding.summary.startswith("no write was accepted in the last 8.0 s; n2 is down")
     assert "n3 is down" in finding.summary
+
+
+def problems(role, since, evidence=None, **options):
+    """Of n3 at 100 s, after a load that began at 90 s."""
+    view = view_of("Lfn" if role is Role.NOT_READY else "Lff", since)
+    member = MemberHealth("n3", URLS[2], role, True, evidence=evidence or Evidence(responds=True))
+    found = member_problems(ClusterHealth(100.0, (member,)), replace(view, at=100.0), 90.0, **options)
+    return [brief for brief, _ in found]
+
+
+def test_a_member_that_serves_nothing_is_named():
+    assert problems(Role.NOT_READY, 95.0) == ["node not serving"]
+    assert problems(Role.FOLLOWER, 99.9, Evidence(responds=True, serves=False)) == ["node not serving"]
+    assert problems(Role.NOT_READY, 80.0, disturbed=True) == ["node not serving"]
+
+
+def test_a_hiccup_and_the_effects_of_our_own_faults_are_not():
+    assert problems(Role.FOLLOWER, 80.0) == problems(Role.NOT_READY, 99.5) == []
+    assert problems(Role.NOT_READY, 95.0, disturbed=True) == problems(Role.NOT_READY, 95.0, faulted=[URLS[2]]) == []

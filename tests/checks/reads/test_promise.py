@@ -1,0 +1,28 @@
+import pytest
+
+from confman_tui.checks.reads.finding import read_promise, reads_finding
+from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.systems import SYSTEMS
+
+
+@pytest.mark.parametrize(
+    ("system", "consistency", "promised", "words"),
+    [
+        ("confman", "", False, "while it knows no leader, and the demo cluster imitates that"),
+        ("etcd", "", True, "etcd promises"),
+        ("etcd", "serializable", False, "local data"),
+        ("consul", "", True, "Consul promises"),
+        ("consul", "default", False, "still leads"),
+        ("consul", "stale", False, "local data"),
+    ],
+)
+def test_stale_reads_are_a_warning_that_says_what_was_promised(system, consistency, promised, words):
+    found, promise = read_promise(SYSTEMS[system].facts, consistency)
+    finding = reads_finding(ReadsVerdict(99, linearizable=False, stale=1, promised=found, promise=promise))
+    assert (found, finding.reason.code, finding.reason.word) == (promised, 0, "stale reads")
+    assert words in finding.summary
+
+
+def test_fresh_reads_are_a_plain_pass():
+    finding = reads_finding(ReadsVerdict(99, linearizable=True, promised=False, promise="not promised"))
+    assert (finding.reason, "promise" in finding.summary) == (None, False)

@@ -1,0 +1,81 @@
+"""One address in front of several real members."""
+
+import json
+import socket
+import subprocess
+
+import pytest
+
+from tests.support.balancer import balancer
+from tests.support.etcd_members import etcd_members
+from tests.support.health import events_of, status_of
+from tests.support.program import StartedProgram, run
+from tests.support.server_ports import server_port
+from tests.support.waiting import wait_for
+
+pytestmark = pytest.mark.etcd
+PATIENT = ["--poll-timeout", "2s"]
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with etcd_members() as members:
+        yield members
+
+
+@pytest.mark.parametrize("protocol", ["http", "grpc"])
+def test_each_response_counts_for_the_member_that_gave_it(cluster, tmp_path, protocol):
+    with balancer(cluster.urls) as url:
+        code, health = status_of([url], tmp_path, "--protocol", protocol, *PATIENT)
+    roles = {member["name"]: member["role"] for member in health["members"] if member["voter"]}
+    assert (code, roles.pop(cluster.leader().name)) == (0, "leader")
+    assert list(roles.values()) == ["follower", "follower"]
+    assert "balancer" in [finding["kind"] for finding in health["findings"]]
+
+
+@pytest.mark.parametrize("scenario", ["mixed-10u", "watch-10u"])
+def test_a_benchmark_runs_through_it(cluster, tmp_path, scenario):
+    with balancer(cluster.urls) as url:
+        done = run(
+            ["--headless", "--json", "--nodes", url, "--scenario", scenario, "--duration", "1", *PATIENT], tmp_path
+        )
+    assert done.returncode == 0, done.stderr
+    (row,) = json.loads(done.stdout)["scenarios"]
+    assert (row["failures"], row["elections"], cluster.key_count()) == (0, [], 0)
+    assert not [reason for reason in row["reasons"] if reason["word"] != "generator-bound"]
+    assert "is a load balancer" in done.stderr
+
+
+def test_a_watch_calls_only_the_dead_member_down_and_sees_the_election(tmp_path):
+    def called_down():
+        findings = [finding for event in events_of(watch, "health") for finding in event["findings"]]
+        return {finding["subject"] for finding in findings if finding["kind"] == "member_down"}
+
+    with etcd_members() as cluster, balancer(cluster.urls) as url:
+        watch = StartedProgram(["watch", "--json", "--nodes", url, *PATIENT], tmp_path)
+        try:
+            wait_for(lambda: events_of(watch, "health"), watch.said)
+            (leader := cluster.leader()).kill()
+            wait_for(lambda: events_of(watch, "election") and leader.name in called_down(), watch.output.read_text)
+            assert [name for name in called_down() if name.startswith("n")] == [leader.name]
+        finally:
+            watch.process.terminate()
+            watch.wait_end()
+
+
+def test_a_grpc_proxy_is_no_cluster_of_one(cluster, tmp_path):
+    port, endpoints = server_port(), ",".join(url.removeprefix("http://") for url in cluster.urls)
+    command = ["etcd", "grpc-proxy", "start", "--endpoints", endpoints, "--listen-addr", f"127.0.0.1:{port}"]
+
+    def listens():
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", port)) == 0
+
+    with subprocess.Popen(command, cwd=tmp_path, stderr=subprocess.DEVNULL) as proxy:
+        try:
+            wait_for(listens, "the proxy")
+            done = run(["status", "--nodes", f"http://127.0.0.1:{port}", *PATIENT], tmp_path)
+        finally:
+            proxy.kill()
+    assert "cluster size unknown" in done.stdout, done.stderr
+    assert "is a load balancer or proxy" in done.stdout

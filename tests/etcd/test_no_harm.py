@@ -1,0 +1,90 @@
+"""Runs on real clusters that are split, or have a member that does not work."""
+
+import json
+import subprocess
+from contextlib import contextmanager
+
+import pytest
+
+from confman_tui.demo.etcd import EtcdCluster
+from tests.support.etcd_members import etcd_members
+from tests.support.health import events_of
+from tests.support.program import StartedProgram, run
+from tests.support.server_ports import server_port
+from tests.support.waiting import DEADLINE_S, wait_for
+
+pytestmark = pytest.mark.etcd
+RUN = ["--headless", "--scenario", "write-1u", "--poll-timeout", "2s"]
+
+
+def run_on(urls, home):
+    done = run([*RUN, "--duration", "1", "--wait", "3s", "--nodes", ",".join(urls)], home)
+    assert done.returncode == 0, done.stderr
+    return done
+
+
+def test_every_command_that_writes_refuses_a_split_brain(tmp_path):
+    with etcd_members() as cluster:
+        alone, other, _ = cluster.members
+        cluster.move_leader(other)
+        alone.kill()
+        arguments = [word.replace(alone.peer_url, f"http://127.0.0.1:{server_port()}") for word in alone.process.args]
+        arguments = [word for word in arguments if not word.startswith(("--initial", "--strict"))]
+        alone.process = subprocess.Popen([*arguments, "--force-new-cluster"], stderr=subprocess.DEVNULL)
+        cluster.call(alone, "kv/range", key="AA==")
+        for command in ("--headless", "sweep", "capacity", "drill --allow-faults", "clean --yes"):
+            done = run([*command.split(), "--poll-timeout", "2s", "--nodes", ",".join(cluster.urls)], tmp_path)
+            assert (done.returncode, "split brain" in done.stderr) == (2, True), (command, done.stderr)
+        assert [cluster.call(one, "kv/range", key="AA==")["header"]["revision"] for one in (alone, other)] == ["1", "1"]
+
+
+def test_one_listed_member_and_a_dead_one(tmp_path):
+    with etcd_members() as cluster:
+        cluster.move_leader(cluster.members[0])
+        assert "node down" not in run_on(cluster.urls[:1], tmp_path).stdout
+        cluster.members[2].kill()
+        done = run_on(cluster.urls[:1], tmp_path)
+    assert done.stdout.startswith("passed with warnings (node down)")
+    assert "n3 is down" in done.stdout
+    assert done.stderr.index("the quota is not checked on n2, n3") < done.stderr.index("seeding")
+    assert "keys are removed on n1; not checked on n2, n3" in done.stderr
+
+
+@contextmanager
+def watching(urls, home):
+    """Yields a function that waits for the first event of a name."""
+    watch = StartedProgram(["watch", "--json", "--poll-timeout", "2s", "--nodes", ",".join(urls)], home)
+    try:
+        wait_for(lambda: events_of(watch, "all_agree"), watch.said)
+        yield lambda name: wait_for(lambda: events_of(watch, name), watch.output.read_text)[0]
+    finally:
+        watch.process.terminate()
+        watch.wait_end()
+
+
+def test_a_partition_is_the_cause_of_its_election_and_the_cut_off_member_a_warning(tmp_path):
+    with EtcdCluster(relay=True) as cluster:
+        assert cluster.wait_ready(DEADLINE_S)
+        with watching(cluster.urls, tmp_path) as first:
+            cluster.isolate(first("leader_serving")["node"])
+            assert first("election")["cause"] == "partition"
+        assert run_on(cluster.urls, tmp_path).stdout.startswith("passed with warnings (node not serving)")
+
+
+def test_a_lost_quorum_is_not_spurious(tmp_path):
+    with etcd_members() as cluster:
+        followers = cluster.followers()
+        started = StartedProgram([*RUN, "--json", "--duration", "10", "--nodes", ",".join(cluster.urls)], tmp_path)
+        try:
+            started.wait_said("req/s")
+            for member in followers:
+                member.kill()
+            started.wait_said("lost as leader")
+            for member in followers:
+                member.start(cluster.members)
+            assert started.wait_end() == 0, started.said()
+        finally:
+            started.process.kill()
+    assert [one["cause"] for one in json.loads(started.output.read_text())["scenarios"][0]["elections"]] == [
+        "node_gone"
+    ]
