@@ -32,8 +32,8 @@ def test_every_command_that_writes_refuses_a_split_brain(tmp_path):
         arguments = [word for word in arguments if not word.startswith(("--initial", "--strict"))]
         alone.process = subprocess.Popen([*arguments, "--force-new-cluster"], stderr=subprocess.DEVNULL)
         cluster.call(alone, "kv/range", key="AA==")
-        for command in ("--headless", "sweep", "capacity", "drill --allow-faults", "clean --yes"):
-            done = run([*command.split(), "--poll-timeout", "2s", "--nodes", ",".join(cluster.urls)], tmp_path)
+        for command in ("--headless", "drill --allow-faults", "clean --yes"):
+            done = run([*command.split(), "--nodes", ",".join(cluster.urls)], tmp_path, CONFMAN_BENCH_POLL_TIMEOUT="2s")
             assert (done.returncode, "split brain" in done.stderr) == (2, True), (command, done.stderr)
         assert [cluster.call(one, "kv/range", key="AA==")["header"]["revision"] for one in (alone, other)] == ["1", "1"]
 

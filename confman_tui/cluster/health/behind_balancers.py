@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
@@ -14,6 +14,8 @@ from confman_tui.cluster.states import Poll
 
 RECENT_S: Final = 5.0
 """A member that the balancer has not chosen for this long is unknown again."""
+FIRST_ROUND_S: Final = 2.0
+"""How long it may take until a balancer has chosen each member once."""
 
 
 class BehindBalancers:
@@ -22,16 +24,23 @@ class BehindBalancers:
     def __init__(self) -> None:
         self.endpoints: set[str] = set()
         self._reports: dict[str, Reports] = {}
+        self._first_at: float | None = None
 
     def take(self, response: Poll) -> None:
         """Take a `Poll.response`."""
         self.endpoints.add(response.node)
+        self._first_at = self._first_at or response.sent
         self._reports.setdefault(response.own_name or "", Reports()).take_poll(response)
 
     def recent(self, membership: Membership, now: float) -> dict[Member, Reports]:
         """Return the reports of the members that have responded lately."""
         self._reports = {key: one for key, one in self._reports.items() if one.poll and now - one.poll.sent < RECENT_S}
         return {one: self._reports[one.raft_id] for one in membership.members if one.raft_id in self._reports}
+
+    def awaits(self, members: Iterable[MemberHealth], now: float) -> bool:
+        """Return whether a member that has not responded yet may do so within the first moments."""
+        early = self._first_at is not None and now - self._first_at < FIRST_ROUND_S
+        return early and any(member.evidence.responds is None for member in members)
 
     def findings(self, membership: Membership) -> Iterator[HealthFinding]:
         """Say which endpoints are balancers."""

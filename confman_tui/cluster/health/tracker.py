@@ -128,7 +128,7 @@ class HealthTracker:
                 *rules.blind_spots(members, membership, hints),
             ]
         health = assess(view.at, members, has_leader=has_leader, may_serve=served or awaited, other_findings=findings)
-        outstanding = any(
+        outstanding = self._behind.awaits(members, view.at) or any(
             member.endpoint and ((member.works is None and not member.error) or member.evidence.unconfirmed_links)
             for member in members
         )
