@@ -88,7 +88,7 @@ async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path):
         assert "new: after, 4 runs" in text
         assert "worse: throughput -33.5 %" in text
         await board.press("o")
-        await until(board.toasts, "the report written")
+        await until((tmp_path / "report.html").exists, "the report written")
         page = (tmp_path / "report.html").read_text(encoding="utf-8")
         assert "<h2>before → after</h2>" in page
         assert "throughput -33.5 %" in page
