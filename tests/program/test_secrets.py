@@ -59,7 +59,15 @@ def test_a_fault_command_has_the_other_variables_only(tmp_path):
     with DemoCluster(ports="auto") as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         arguments = ["--headless", "--nodes", ",".join(cluster.urls), "--scenario", "write-1u", "--duration", "60"]
-        arguments += ["--yes", "--faults", "2s pause follower", "--pause-cmd", command, "--resume-cmd", "true {host}"]
+        arguments += [
+            "--yes",
+            "--faults",
+            "pause follower @2s for 5s",
+            "--pause-cmd",
+            command,
+            "--resume-cmd",
+            "true {host}",
+        ]
         program = StartedProgram(arguments, tmp_path, CONSUL_HTTP_ADDR="c.test:8500", **SECRETS)
         try:
             wait_for(lambda: seen.exists() and "CONSUL_HTTP_ADDR" in seen.read_text(), program.said)

@@ -72,6 +72,7 @@ class Problem(StrEnum):
     LINK_DOWN = "link_down"
     SPLIT_BRAIN = "split_brain"
     DATA_DIVERGED = "data_diverged"
+    CERTIFICATE_EXPIRY = "certificate_expiry"
 
 
 CONTRADICTIONS: Final = (Problem.SPLIT_BRAIN, Problem.DATA_DIVERGED)

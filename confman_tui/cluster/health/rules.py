@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from confman_tui.clients.certificates import Expiry
 from confman_tui.clients.metrics.health import MIN_FSYNCS
 from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Severity
 from confman_tui.cluster.membership import Membership
 from confman_tui.settings.values import size_words
 from confman_tui.systems.vitals import Alarm, HealthLimits, Limit
+
+EXPIRY_WARNING_S = 14 * 24 * 3600
 
 
 def check_alarms(
@@ -44,6 +47,15 @@ def _exceeded(value: float | None, limit: Limit) -> Severity | None:
     if value is None or value <= limit.warning:
         return None
     return Severity.DEGRADED if value > limit.degraded else Severity.WARNING
+
+
+def check_certificates(expiries: Sequence[Expiry], now: float) -> Iterator[HealthFinding]:
+    """Warn of each certificate that has expired, or will within 14 days."""
+    for one in expiries:
+        if one.at - now < EXPIRY_WARNING_S:
+            yield HealthFinding(
+                Problem.CERTIFICATE_EXPIRY, Severity.WARNING, one.text(now), "Renew it.", one.certificate
+            )
 
 
 def check_setup(members: Sequence[MemberHealth], membership: Membership) -> Iterator[HealthFinding]:

@@ -9,6 +9,7 @@ from math import inf
 from threading import RLock
 from typing import Final
 
+from confman_tui.clients.certificates import Expiry
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.health import rules
@@ -65,6 +66,7 @@ class HealthTracker:
         self.cut_links: Callable[[], Iterable[tuple[str, str]]] = tuple
         """Returns the pairs of endpoints whose link our own fault has cut, whatever the members report."""
         self.agreement = Agreement()
+        self.expiries: Sequence[Expiry] = ()
         self._limits = limits
         self._checks, self._links = checks, links
         self._reports: defaultdict[str, Reports] = defaultdict(Reports)
@@ -123,6 +125,7 @@ class HealthTracker:
                 *([_NONE_SEEN_TO_SERVE] if refused and has_leader else ()),
                 *rules.check_alarms(self._alarms, members, self._limits),
                 *(finding for member in members for finding in rules.check_limits(member, self._limits)),
+                *rules.check_certificates(self.expiries, view.at),
                 *rules.check_setup(members, membership),
                 *self._behind.findings(membership),
                 *rules.blind_spots(members, membership, hints),

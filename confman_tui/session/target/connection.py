@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import partial
 
 from confman_tui.clients.addresses import is_loopback, parse_node
-from confman_tui.clients.certificates import CLIENT, Expiry, read_expiries
+from confman_tui.clients.certificates import CLIENT, read_expiries
 from confman_tui.clients.client import ConfmanClient
 from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
@@ -137,7 +137,6 @@ class Connection:
         self._stop = stop
         self._clock = clock
         self._users_nodes: UsersNodes | None = None
-        self._expiries: list[Expiry] = []
         self._certificates: asyncio.TimerHandle | asyncio.Task[None] | None = None
         self._probe_paused: asyncio.Task[None] | None = None
         self.connection_limit: ConnectionLimit | None = None
@@ -297,7 +296,7 @@ class Connection:
         def again() -> None:
             self._certificates = asyncio.create_task(self._read_certificates())
 
-        self._expiries = await read_expiries(self.nodes, TlsOptions.of(self._settings))
+        self.monitor.health.tracker.expiries = await read_expiries(self.nodes, TlsOptions.of(self._settings))
         self._certificates = asyncio.get_running_loop().call_later(CERTIFICATES_EVERY_S, again)
 
     async def _refuse_wrong_endpoints(self) -> None:
@@ -310,7 +309,7 @@ class Connection:
                 await refuse_unusable(self._settings, odd, self.system)
             self.monitor.refuse_foreign()
         except ClusterError as error:
-            for one in self._expiries:
+            for one in self.monitor.health.tracker.expiries:
                 if one.certificate == CLIENT and one.at <= now and not view.answering:
                     raise ClusterError(f"--cert: {one.text(now)}") from None
             if self._settings.command not in MONITORING or not view.answering:
