@@ -135,6 +135,9 @@ class HealthTracker:
             member.endpoint and ((member.works is None and not member.error) or member.evidence.unconfirmed_links)
             for member in members
         )
+        # Two leaders are an election that is about to end, or a split brain that the next checks will show.
+        leaders = {node.names_leader for node in view.nodes if node.ready}
+        outstanding |= self._checks and len(leaders) > 1 and not health.contradictions
         outstanding &= not (refused and all(one.check.at > one.named_since + DOUBT_S for one in ready))
         return replace(
             health, commits_per_s=commits.rate() if has_leader else None, settled=not (outstanding or awaited)
