@@ -55,7 +55,7 @@ def test_what_a_library_starts_does_not_have_them(tmp_path):
 @pytest.mark.heavy
 def test_a_fault_command_has_the_other_variables_only(tmp_path):
     seen = tmp_path / "seen"
-    command = shlex.join(["sh", "-c", f"env > {seen}", "{host}"])
+    command = shlex.join(["sh", "-c", f"env > {seen}", "{port}"])
     with DemoCluster(ports="auto") as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         arguments = ["--headless", "--nodes", ",".join(cluster.urls), "--scenario", "write-1u", "--duration", "60"]
@@ -66,10 +66,11 @@ def test_a_fault_command_has_the_other_variables_only(tmp_path):
             "--pause-cmd",
             command,
             "--resume-cmd",
-            "true {host}",
+            "true {port}",
         ]
         program = StartedProgram(arguments, tmp_path, CONSUL_HTTP_ADDR="c.test:8500", **SECRETS)
         try:
+            program.wait_said(" started")
             wait_for(lambda: seen.exists() and "CONSUL_HTTP_ADDR" in seen.read_text(), program.said)
         finally:
             program.process.terminate()
