@@ -63,7 +63,7 @@ def test_a_result_has_the_metrics_of_its_json_and_the_keys_are_removed(cluster):
 
 
 def test_a_failed_threshold_is_a_result(cluster):
-    result = cluster.run(scenario=["read-1u", "write-1u"], duration=1, threshold=["p(99)<0.001ms"])
+    result = cluster.run(scenario=["read-1u", "write-1u"], duration=1, threshold=["requests.p(99)<0.001ms"])
     assert (result.passed, result.exit_code) == (False, 9)
     assert "threshold" in result.summary
     assert [run.name for run in result.runs] == ["read-1u", "write-1u"]
@@ -116,7 +116,7 @@ def test_a_drill_and_a_capacity_search_share_one_demo_cluster(tmp_path):
     with api.demo(demo_ports="auto", output_dir=tmp_path) as cluster:
         started = psutil.Process(cluster._process.pid).children(recursive=True)
         drill = cluster.drill(rounds=1)
-        search = cluster.capacity(step="1s", max_rate=20, threshold="p(99)<2s")
+        search = cluster.capacity(step="1s", max_rate=20, threshold="write.p(99)<2s")
     assert drill.passed, drill.summary
     assert drill.elections[0].write_downtime_s == drill.json["rounds"][0]["without_writes_s"]
     assert search.runs
