@@ -10,13 +10,12 @@ import io
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import cached_property, lru_cache, partial, wraps
+from functools import cache, cached_property, lru_cache, partial, wraps
 from typing import Any, TextIO, cast
 
 from rich.console import COLOR_SYSTEMS, Console
 from rich.segment import Segment
 from rich.style import Style
-from textual._compositor import Compositor, CompositorUpdate
 from textual._xterm_parser import BRACKETED_PASTE_END, BRACKETED_PASTE_START, XTermParser
 from textual.app import App, ScreenStackError
 from textual.color import BLACK, Color
@@ -27,6 +26,7 @@ from textual.drivers import linux_driver
 from textual.drivers.linux_driver import LinuxDriver
 from textual.filter import LineFilter
 from textual.geometry import Region
+from textual.markup import parse_style
 from textual.message import Message
 from textual.screen import Screen, ScreenResultType
 from textual.strip import Strip
@@ -36,8 +36,31 @@ from textual.widget import MountError, Widget
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED
 from confman_tui.tui.escape_codes import SegmentWriter
 
+try:
+    from textual._compositor import Compositor, CompositorUpdate
+except ImportError:
+    Compositor = CompositorUpdate = object  # type: ignore[misc,assignment]
+
+_PARTIAL_UPDATE_NAMES = {
+    Compositor: ("render_partial_update", "visible_widgets", "_regions_to_spans", "_dirty_regions"),
+    Widget: ("_get_style", "_set_dirty", "_dirty_regions", "_exchange_repaint_regions", "_repaint_required"),
+    Screen: ("_compositor_refresh", "_dirty_widgets"),
+}
+"""The methods and attributes of Textual that writing only the changed cells relies on."""
 TOO_LATE = (MountError, NoMatches, ScreenStackError)
 """Errors of what is not on the screen."""
+
+
+@cache
+def _partial_updates_possible() -> bool:
+    """Return whether this Textual has all of `_PARTIAL_UPDATE_NAMES`. If not, its public ways are used, which write
+    four to six times the bytes."""
+    for owner, names in _PARTIAL_UPDATE_NAMES.items():
+        code = getattr(vars(owner).get("__init__"), "__code__", None)
+        attributes = code.co_names if code is not None else ()
+        if not all(hasattr(owner, name) or name in attributes for name in names):
+            return False
+    return True
 
 
 class CrashKeepingApp(App[int]):
@@ -81,6 +104,9 @@ class ScreenUnderDialogs(Screen[ScreenResultType]):
     """
 
     def _compositor_refresh(self) -> None:
+        if not _partial_updates_possible():
+            super()._compositor_refresh()
+            return
         wanted = self._repaint_required
         super()._compositor_refresh()
         top = self.app.screen
@@ -105,7 +131,11 @@ class OwnCells(Widget):
         Textual 8.2 resolves the names of a theme's colours in a private method only (`Widget._get_style`), and its way
         to lay out text gives each run of cells a style of its own, which costs most of the time.
         """
-        return [Segment(text, _rich(base + style)) for text, style in content.render(base, "", self._get_style)]
+        parse = self._get_style if _partial_updates_possible() else self._parse_style_publicly
+        return [Segment(text, _rich(base + style)) for text, style in content.render(base, "", parse)]
+
+    def _parse_style_publicly(self, style: str | VisualStyle) -> VisualStyle:
+        return parse_style(style, self.app.theme_variables) if isinstance(style, str) else style
 
     def repaint(self, *regions: Region) -> None:
         """Rewrite these cells with the screen's next update; (0, 0) is the first one of the content.
@@ -113,6 +143,9 @@ class OwnCells(Widget):
         As `refresh`, but of Textual 8.2's three messages for each widget on the way to the screen there is one for all
         widgets that change together.
         """
+        if not _partial_updates_possible():
+            Widget.refresh(self, *regions)
+            return
         self._set_dirty(*regions)
         self.screen._dirty_widgets.add(self)
         self.screen.check_idle()
@@ -120,7 +153,8 @@ class OwnCells(Widget):
     def forget_dirty_regions(self) -> None:
         """Textual 8.2 clears these regions only in `Widget.render_line`, which a widget that caches its own lines
         overrides. Unnecessary when Textual clears them after any rendering."""
-        self._dirty_regions.clear()
+        if _partial_updates_possible():
+            self._dirty_regions.clear()
 
 
 @lru_cache(maxsize=4096)
@@ -137,11 +171,11 @@ def write_only_changes() -> bool:
     left edge on (`ChopsUpdate.render_segments`). Unnecessary when it asks each widget for its changed cells, and states
     a colour only where it changes.
     """
+    if not _partial_updates_possible():
+        return False
     partial = Compositor.render_partial_update
     if hasattr(partial, "__wrapped__"):
         return True
-    if not {"_dirty_regions", "_regions_to_spans"} <= set(partial.__code__.co_names):
-        return False
 
     @wraps(partial)
     def render_partial_update(self: Any) -> CompositorUpdate | None:

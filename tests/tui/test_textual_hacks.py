@@ -180,3 +180,22 @@ def test_a_paste_without_its_end_is_over_after_a_while(monkeypatch):
         assert list(parser.tick()) == [], "once"
         whole = list(parser.feed(f"{pasted}\x1b[201~x"))
         assert [type(event) for event in whole] == [Paste, Key]
+
+
+@pytest.mark.heavy
+async def test_the_dashboard_looks_the_same_if_textual_renames_what_partial_updates_use(tmp_path, monkeypatch):
+    async def rows(folder):
+        async with open_screen(folder) as board:
+            await board.play(screen_story.election_run(screen_story.START))
+            await board.drawn()
+            return [list(row.simplify()) for row in textual_hacks.shown_rows(board.app)]
+
+    expected = await rows(tmp_path)
+    compositor = textual_hacks.Compositor
+    monkeypatch.setattr(compositor, "render_partial_update", compositor.render_partial_update.__wrapped__)
+    monkeypatch.setitem(textual_hacks._PARTIAL_UPDATE_NAMES, compositor, ("_renamed_meanwhile",))
+    monkeypatch.setattr(
+        textual_hacks, "_partial_updates_possible", cache(textual_hacks._partial_updates_possible.__wrapped__)
+    )
+    assert not textual_hacks.write_only_changes()
+    assert await rows(tmp_path) == expected
