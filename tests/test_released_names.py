@@ -4,12 +4,14 @@ import subprocess
 import sys
 from dataclasses import replace
 from importlib import import_module
+from pathlib import Path
 
 import pytest
 
 from confman_tui.settings.scenarios import Scenario, Target
 from confman_tui.settings.workload import Workload
 
+STORED = Path(__file__).parent / "data/stored"
 NAMED = """
 cli:main headless cluster.faults.control:FaultRefusedError cluster.light_transport cluster.polling cluster.watch_mode
 cluster.observer.client demo.supervisor load.users:ConfmanUser load.users:WriteUser load.targets load.recorder
@@ -23,7 +25,12 @@ results.reports.drawing:picture tui.screens.fault tui.screens.sheet:Sheet
 @pytest.mark.heavy
 def test_all_can_be_imported():
     """In a process of its own, since Locust patches the standard library."""
-    names = sorted((f"confman_tui.{name}" for name in NAMED.split()), key=lambda name: ".load." not in name)
+    released = {f"confman_tui.{name}" for name in NAMED.split()}
+    for module, *members in map(str.split, (STORED / "names-0.3.0.txt").read_text().splitlines()):
+        released |= {module, *(f"{module}:{member}" for member in members)}
+    deleted = set((STORED / "names-deleted.txt").read_text().split())
+    assert not [name for name in deleted if name.split(":")[0].split(".")[1] in ("cli", "systems")]
+    names = sorted(released - deleted, key=lambda name: (".load.users" not in name, name))
     code = "import pkgutil, sys; list(map(pkgutil.resolve_name, sys.argv[1:]))"
     done = subprocess.run([sys.executable, "-c", code, *names], capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
