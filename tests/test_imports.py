@@ -11,7 +11,7 @@ from confman_tui.systems import SYSTEMS
 
 TESTS = Path(__file__).parent
 PACKAGE = TESTS.parent / "confman_tui"
-BESIDE_THE_PACKAGE = {"consul", "etcd", "program", "real"}
+BESIDE_THE_PACKAGE = {"consul", "etcd", "program", "real", "vault"}
 """Folders of tests that mirror no folder of the package."""
 
 

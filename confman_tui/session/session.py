@@ -454,7 +454,7 @@ class Session:
         if cluster.data_is_temporary:
             return  # it is removed with the demo cluster's folder
         self.phase(Phase.CLEANING, f"tier {dataset.tier.name}")
-        if cluster.client.key_by_key and within_s == CLEAN_WITHIN_S:
+        if cluster.client.key_by_key:
             within_s = CLEAN_KEY_BY_KEY_WITHIN_S
         try:
             why = await self._patience.while_it_gets_on(dataset.clean(), within_s, asked=asked)

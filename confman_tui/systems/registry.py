@@ -88,7 +88,7 @@ class Systems(Mapping[str, System]):
                 else:
                     found = _only_system(_run_file(source) if is_file(reference) else installed()[source].load())
             if isinstance(found, type) and issubclass(found, Plugin):
-                return from_plugin(Path(source).stem, found, options)
+                return from_plugin(Path(source).name, found, options)
             if options:
                 raise UsageError(f"--system-option {min(options)}: {source} takes no options")
             return cast(System, found() if isinstance(found, type) else found)

@@ -7,6 +7,8 @@ import pytest
 
 from tests.support.plugins import MINIMAL, odd_store, plugin_flags
 from tests.support.program import StartedProgram, run
+from tests.support.terminal import TerminalProgram
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
 
@@ -73,6 +75,19 @@ def test_a_delete_without_effect_is_reported(store, tmp_path):
     done = run([*WRITE, *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path)
     assert done.returncode != 0
     assert "is still there after it was deleted" in done.stderr
+
+
+def test_quitting_the_dashboard_waits_for_a_slow_cleanup(store, tmp_path):
+    store.delete_s = 0.07  # 7 s for the seeded keys, which is more than quitting usually takes
+    screen = TerminalProgram([*plugin_flags(tmp_path, MINIMAL, store.urls), "--duration", "0.5s"], tmp_path)
+    try:
+        screen.wait_shows("tier small")
+        screen.press("3")
+        wait_for(lambda: list(tmp_path.glob("results/*_summary.json")), "the end of the run")
+        assert screen.leave() == 0
+    finally:
+        screen.end()
+    assert store.data == ONLY_MINE
 
 
 def test_login_and_batches(store, tmp_path):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import threading
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -55,6 +56,8 @@ class OddStore:
         self.on_load_write = lambda key: "store"
         """Returns ``store``, ``drop`` (acknowledged all the same) or ``error``."""
         self.deletes = True
+        self.delete_s = 0.0
+        self._deleting = threading.Lock()
         self.stuck: set[int] = set()
         """Nodes that tell their status, but serve nothing."""
 
@@ -74,6 +77,8 @@ class OddStore:
         if "get" in call:
             return 200, {"value": self.data.get(call["get"])}
         if "delete" in call:
+            with self._deleting:
+                time.sleep(self.delete_s)
             if self.deletes:
                 self.data.pop(call["delete"], None)
             return 204, None

@@ -46,7 +46,7 @@ def test_a_broken_plugin_gives_one_line(tmp_path, source, said):
 
 
 def test_an_unknown_option_names_the_known_ones(tmp_path):
-    with pytest.raises(UsageError, match="--system-option tabel: my store takes table"):
+    with pytest.raises(UsageError, match=r"--system-option tabel: my store.py takes table"):
         load(tmp_path, MINIMAL, tabel="x")
     with pytest.raises(UsageError, match="etcd takes no options"):
         SYSTEMS[reference("etcd", {"mount": "kv"})]

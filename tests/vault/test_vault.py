@@ -58,7 +58,7 @@ def test_the_default_scenarios_fail_nothing_and_lose_nothing(vault, tmp_path, op
 
 def test_compare_and_swap_needs_version_2(vault, tmp_path):
     result = document(vault, tmp_path, "--headless --scenario cas-10u --duration 1s")
-    (counters,) = (one for one in result["findings"] if one["check"] == "counters")
+    (counters,) = (one for one in result["scenarios"][0]["findings"] if one["check"] == "counters")
     assert (result["scenarios"][0]["failures"], counters["status"]) == (0, "passed")
     assert program(vault, tmp_path, "--headless --scenario cas-10u --system-option mount=old").returncode == 2
 

@@ -7,6 +7,7 @@ from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.printed_summary import drill_summary, runs_summary
 from confman_tui.results.watch_words import watch_headline
 from confman_tui.session.commands import SessionCommands
+from confman_tui.session.events import Phase, ProgressMade
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.screens.confirm import ConfirmDialog
@@ -24,6 +25,8 @@ class LeavingActions(BaseApp):
     """What was left undone when the screen closed at once; empty if nothing was."""
     forced_exit: int | None = None
     """The exit code that a signal asked for."""
+    _seen_progress: ProgressMade | None = None
+    _progressed_at = float("-inf")
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         """Raises `UsageError` when a key of ``options.keymap`` can't work."""
@@ -81,8 +84,16 @@ class LeavingActions(BaseApp):
         self.draw()
 
     def watch_leaving(self) -> None:
-        """Close the screen when the time limit is over."""
-        if self.closing_since is not None and self.options.clock() - self.closing_since >= self.options.quit_limit_s:
+        """Close the screen when the time limit is over. Unless a signal asked for the end, progress restarts it:
+        deleting keys one by one can take minutes."""
+        if self.closing_since is None:
+            return
+        now = self.options.clock()
+        if self.state.progress is not self._seen_progress:
+            self._seen_progress = self.state.progress
+            if self.state.phase is Phase.CLEANING and self.forced_exit is None:
+                self._progressed_at = now
+        if now - max(self.closing_since, self._progressed_at) >= self.options.quit_limit_s:
             self.leave_at_once()
 
     def leave_at_once(self) -> None:
