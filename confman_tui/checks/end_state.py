@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from confman_tui.cluster.health.model import ClusterHealth, Role
+from confman_tui.cluster.health.model import ClusterHealth, Problem, Role
+from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.history.finding import Finding, Status
 
@@ -41,6 +42,14 @@ def member_problems(
         state = "is down" if down else "responds, but serves nothing"
         why = "" if down else f" ({member.error or member.shortfall})"
         yield "node down" if down else "node not serving", f"{name} {state}{why}"
+
+
+def gray_failures(record: HealthRecord) -> Iterator[tuple[str, str]]:
+    """Yield the same for what `member_problems` misses: broken links, and failures that ended during the run."""
+    for seen in record.seen:
+        kind = seen.finding.kind
+        if kind is Problem.LINK_DOWN or (not seen.active and kind in (Problem.MEMBER_STALLED, Problem.NOT_SERVING)):
+            yield kind.replace("_", " "), seen.finding.text + ", since cleared" * (not seen.active)
 
 
 def end_state_finding(

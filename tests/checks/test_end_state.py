@@ -4,8 +4,17 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.checks.end_state import end_state_finding, member_problems
-from confman_tui.cluster.health.model import ClusterHealth, Evidence, MemberHealth, Role
+from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
+from confman_tui.cluster.health.model import (
+    ClusterHealth,
+    Evidence,
+    HealthFinding,
+    MemberHealth,
+    Problem,
+    Role,
+    Severity,
+)
+from confman_tui.cluster.health.record import HealthRecord
 from tests.support.health import URLS, view_of
 
 
@@ -38,3 +47,19 @@ def test_a_member_that_serves_nothing_is_named():
 def test_a_hiccup_and_the_effects_of_our_own_faults_are_not():
     assert problems(Role.FOLLOWER, 80.0) == problems(Role.NOT_READY, 99.5) == []
     assert problems(Role.NOT_READY, 95.0, disturbed=True) == problems(Role.NOT_READY, 95.0, faulted=[URLS[2]]) == []
+
+
+@pytest.mark.parametrize(
+    ("kind", "lasts", "expected"),
+    [
+        (Problem.LINK_DOWN, True, [("link down", "text")]),
+        (Problem.MEMBER_STALLED, False, [("member stalled", "text, since cleared")]),
+        (Problem.MEMBER_STALLED, True, []),
+        (Problem.MEMBER_NOT_READY, False, []),
+    ],
+)
+def test_a_gray_failure_during_the_run_is_named_once(kind, lasts, expected):
+    record, findings = HealthRecord(), (HealthFinding(kind, Severity.DEGRADED, "text", "advice"),)
+    record.take(ClusterHealth(1.0, (), findings))
+    record.take(ClusterHealth(2.0, (), findings * lasts))
+    assert list(gray_failures(record)) == expected

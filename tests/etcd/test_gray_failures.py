@@ -135,3 +135,12 @@ def test_members_whose_gateway_has_no_free_stream_still_make_a_quorum(tmp_path, 
         code, status = status_of(cluster.urls, tmp_path, "--protocol", "http")
     assert (code, status["health"], kinds(status)) == (14, "degraded", ["member_not_ready"] * 2)
     assert [member["evidence"]["serves"] for member in status["members"]] == [True] * 3
+
+
+def test_a_large_database_is_hashed_only_on_request(tmp_path):
+    with etcd_members(2) as cluster:
+        for _ in range(76):
+            cluster.call(cluster.members[0], "kv/put", key="YQ==", value=b64encode(bytes(1_400_000)).decode())
+        wait_for(lambda: int(cluster.call(cluster.members[0], "maintenance/status")["dbSize"]) > 100 * 2**20)
+        assert "--compare-data" in status_of(cluster.urls, tmp_path)[1]["not_checked"][-1]
+        assert status_of(cluster.urls, tmp_path, "--compare-data")[1]["not_checked"] == []

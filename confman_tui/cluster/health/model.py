@@ -221,7 +221,7 @@ class ClusterHealth:
         signs = [
             f"{sign} ({', '.join(who)})" if len(who) < len(voters) else sign for sign, who in unknown.items() if who
         ]
-        size = "cluster size (the given nodes count as its voters)" * self.size_assumed
+        size = "cluster size" * self.size_assumed
         return (*signs, *filter(None, (size, self.data_not_compared)))
 
     @property

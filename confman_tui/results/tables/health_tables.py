@@ -54,7 +54,11 @@ def database_text(member: MemberHealth) -> str:
 def _checks_text(member: MemberHealth) -> str:
     """``ok``, or the signs that are false."""
     failed = [sign for sign in SIGNS if getattr(member.evidence, sign) is False]
-    return f"failed: {', '.join(failed)}" if failed else "ok" * bool(member.works and member.evidence.serves)
+    return (
+        f"failed: {', '.join(failed)}"
+        if failed
+        else "ok" * bool(member.works and "serves" not in member.evidence.unobservable)
+    )
 
 
 def _ms(value: float | None) -> str:

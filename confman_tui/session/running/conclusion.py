@@ -6,7 +6,7 @@ import asyncio
 
 from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.counters import read_counters
-from confman_tui.checks.end_state import end_state_finding, member_problems
+from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
 from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
@@ -59,6 +59,8 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         await UnlistedMembers().check(cluster)
         await cluster.monitor.settled_health(session.stop_verifying.is_set)
     members += _member_problems(cluster, run, outcome.started)
+    if not (run.faults.cycles or cluster.incidents.tracker.log.open()):
+        members += gray_failures(run.account.watched.health)
     findings += filter(None, _cluster_findings(run, started, outcome.ended, members))
     findings += [locustfile_finding(outcome)] if run.plan.workload.locustfile else []
     reads = None
