@@ -126,7 +126,12 @@ def vault_cluster() -> Iterator[VaultCluster]:
     """An unsealed cluster with `MOUNTS`, each of which holds the secret ``mine``."""
     if shutil.which("vault") is None:
         pytest.skip("no vault on the PATH")
-    with tempfile.TemporaryDirectory(prefix="vault-") as folder, httpx.Client(timeout=60, trust_env=False) as http:
+    # On a busy disk a write takes half a second, which is too coarse for a drill to measure downtime.
+    memory = "/dev/shm" if Path("/dev/shm").is_dir() and shutil.disk_usage("/dev/shm").free > 2**30 else None
+    with (
+        tempfile.TemporaryDirectory(prefix="vault-", dir=memory) as folder,
+        httpx.Client(timeout=60, trust_env=False) as http,
+    ):
         cluster = VaultCluster(http)
         try:
             for number in (1, 2, 3):
