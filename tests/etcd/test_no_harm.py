@@ -8,9 +8,11 @@ import pytest
 
 from confman_tui.demo.etcd import EtcdCluster
 from tests.support.etcd_members import etcd_members
+from tests.support.fault_runs import document_of
 from tests.support.health import events_of
 from tests.support.program import StartedProgram, run
 from tests.support.server_ports import server_port
+from tests.support.services import services
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.etcd
@@ -88,3 +90,15 @@ def test_a_lost_quorum_is_not_spurious(tmp_path):
     assert [one["cause"] for one in json.loads(started.output.read_text())["scenarios"][0]["elections"]] == [
         "node_gone"
     ]
+
+
+def test_a_drill_undoes_its_fault_when_no_leader_is_elected(tmp_path):
+    with etcd_members() as cluster, services(tmp_path / "services", cluster.members) as service:
+        cluster.move_leader(cluster.members[0])
+        # The kill takes a second member with it, so only the undo can bring back a quorum.
+        kill = f"sh -c '{service} KILL n3; {service} KILL {{member}}'"
+        flags = ["drill", "--nodes", ",".join(cluster.urls), "--poll-timeout", "2s", "--wait", "20", "--kill-cmd", kill]
+        document = document_of([*flags, "--restart-cmd", f"{service} start {{member}}"], tmp_path, 4)
+        assert (service.parent / "calls").read_text().splitlines() == ["KILL n3", "KILL n1", "start n1"]
+    assert document["reasons"][0]["word"] == "no leader after the fault"
+    assert "no working leader for 1" in document["reasons"][0]["text"]
