@@ -71,7 +71,7 @@ _KEYS = {
     "comparison.changes": "measure before after change noise within_noise",
     "generator_bound": "seconds reason advice since",
     "outages": "start seconds uncertainty_s fault cause lasting",
-    "outages.fault": "kind node at by amount command",
+    "outages.fault": "kind node at by amount command peer",
     "generator": (
         "engine_cpu engine_wait worker_cpu_max worker_wait_max program_cpu machine_cpu hub_lag_ms "
         "conductor_lag_ms screen_lag_ms in_flight oldest_in_flight_s worker_cpu node_cpu"
@@ -88,7 +88,7 @@ _KEYS = {
         "writes_failed election_s new_leader over"
     ),
     "availability": "node unserved_s times basis reads_failed",
-    "faults": "kind node offset_s by amount step planned_s not_done command "
+    "faults": "kind node peer offset_s by amount step planned_s not_done command "
     "effect_s confirmed_by recovered_s returned_early_s",
     "reasons": "exit_code word text",
     "troubles": "code text word",
