@@ -60,7 +60,10 @@ class _End(asyncio.Protocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
-        self._relay.ends.add(self)
+        if self not in self._relay.ends:
+            # The other end is gone already. Left open, this connection would keep the member from dialing again.
+            self.close()
+            return
         self.apply_network()
         self.other.forward()
 
@@ -155,8 +158,6 @@ class Relay:
         try:
             await asyncio.get_running_loop().create_unix_connection(lambda: far, path)
         except OSError:
-            far.close()
-        if far.other not in self.ends:
             far.close()
 
 

@@ -116,6 +116,14 @@ def test_connections_that_members_give_up_during_a_cut_do_not_pile_up(network):
     wait_for(lambda: relay.num_fds() <= before + 1, "the relay's connections closed")
 
 
+def test_a_connection_to_a_member_that_is_down_is_closed(network, tmp_path):
+    (tmp_path / B / f"{B}:0").unlink()
+    with socket.socket(socket.AF_UNIX) as caller:
+        caller.settimeout(DEADLINE_S)
+        caller.connect(f"{A}/{B}:0")
+        assert caller.recv(1) == b""
+
+
 def test_a_dead_relay_refuses_faults_and_close_leaves_no_socket(network, tmp_path):
     links, _ = network
     links.relay.kill()
