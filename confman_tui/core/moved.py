@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from collections.abc import Sequence
 from importlib import import_module
@@ -22,7 +23,7 @@ def _read_table() -> None:
         if new:
             MOVED[_PACKAGE + old] = _PACKAGE + new
         if members:
-            _RENAMED.setdefault(_PACKAGE + (new or old), {}).update(pair.split(">") for pair in members.split())
+            _RENAMED.setdefault(_PACKAGE + (new or old), {}).update(re.findall(r"(\w+)>(\S+)", members))
 
 
 def _present_name(module: str) -> str:
