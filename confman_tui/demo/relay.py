@@ -134,11 +134,14 @@ class Relay:
     def __init__(self, network: Network) -> None:
         self.network = network
         self.ends: set[_End] = set()
+        self._servers: list[asyncio.Server] = []
+        """uvloop closes a Unix server that nothing refers to."""
         self._dialing: set[asyncio.Task[None]] = set()
 
     async def listen(self, members: Sequence[str]) -> None:
         for pair in itertools.permutations(members, 2):
-            await asyncio.get_running_loop().create_unix_server(partial(self._accept, *pair), socket_name(*pair))
+            accept = partial(self._accept, *pair)
+            self._servers.append(await asyncio.get_running_loop().create_unix_server(accept, socket_name(*pair)))
 
     def apply(self, network: Network) -> None:
         self.network = network

@@ -124,6 +124,13 @@ def test_a_connection_to_a_member_that_is_down_is_closed(network, tmp_path):
         assert caller.recv(1) == b""
 
 
+def test_an_unused_socket_keeps_listening_through_garbage_collections(network):
+    _, connect = network
+    for _ in range(150):
+        connect(A, B)
+    transit_s(*connect(C, A))
+
+
 def test_a_dead_relay_refuses_faults_and_close_leaves_no_socket(network, tmp_path):
     links, _ = network
     links.relay.kill()
