@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import sys
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Literal
 
+from confman_tui import docs
 from confman_tui.core import errors
 from confman_tui.core.lacking import check_threads, reason_of
 from confman_tui.core.paths import config_file, settle_home
@@ -22,6 +24,7 @@ from confman_tui.settings.setting import (
     CLEAN,
     COMPARE,
     DEMO,
+    DOCS,
     DRILL,
     EXPORT,
     NEEDS_CLUSTER,
@@ -61,6 +64,8 @@ def main(argv: Sequence[str] | None = None) -> int:
 
             write_result(thresholds_listing())
             return errors.EXIT_OK
+        if parsed.command == DOCS:
+            return _show_manual(docs.topic_of(parsed.words))
         resolved = resolve(parsed.command, parsed.flags, os.environ, config_file(), themes.chosen_last(), parsed.words)
         if resolved.settings.print_config:
             _check_keys(resolved)
@@ -167,6 +172,18 @@ def _run(resolved: Resolved) -> int:
     from confman_tui.tui.interactive import run_interactive
 
     return run_interactive(resolved, make_demo)
+
+
+def _show_manual(topic: str) -> int:
+    """Open the viewer or, without a terminal that can show it, print the page."""
+    if all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
+        with contextlib.suppress(errors.UsageError):
+            check_can_show(os.environ)
+            from confman_tui.tui.screens.manual import ManualApp
+
+            return ManualApp(topic, themes.chosen_last()).show()
+    write_result(docs.plain_text(topic))
+    return errors.EXIT_OK
 
 
 def _answer(settings: Settings) -> int:

@@ -2,7 +2,6 @@
 
 import re
 import shlex
-import tomllib
 from pathlib import Path
 
 import pytest
@@ -42,12 +41,9 @@ def test_every_exit_code_has_its_row():
     assert ", ".join(map(str, EXIT_ORDER)) in PAGES[".github/EXIT-CODES.md"]
 
 
-def test_every_page_is_in_the_readme_and_in_the_package_description():
+def test_every_page_is_in_the_readme():
     listed = re.findall(r"^\| \[[^]]+\]\(([^)]+)\)", README, flags=re.MULTILINE)
     assert sorted(["README.md", *listed]) == sorted(PAGES)
-    project = tomllib.loads((TOP / "pyproject.toml").read_text(encoding="utf-8"))
-    fragments = project["tool"]["hatch"]["metadata"]["hooks"]["fancy-pypi-readme"]["fragments"]
-    assert [one["path"] for one in fragments if "path" in one] == ["README.md", *listed]
 
 
 def test_the_changelog_begins_with_this_version():

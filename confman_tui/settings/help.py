@@ -6,15 +6,21 @@ from itertools import groupby
 
 import click
 
+from confman_tui import docs
 from confman_tui.core.errors import EXIT_CODES
 from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.setting import (
     BENCH,
     CAPACITY,
+    CHECK,
     CLEAN,
+    COMPARE,
+    DOCS,
     DRILL,
     EXPORT,
     PROGRAM,
+    REPLAY,
+    REPORT,
     RUNS,
     STATUS,
     SUBCOMMANDS,
@@ -100,6 +106,14 @@ _BRIEFLY = {
     "entries": "key counts, such as 100,1000,5000",
 }
 """Descriptions for it, where the usual one is longer than a line."""
+_TOPICS = {
+    **dict.fromkeys((RUNS, COMPARE, REPORT, REPLAY, EXPORT), "runs"),
+    **dict.fromkeys((STATUS, WATCH), "health"),
+    **dict.fromkeys((CAPACITY, SWEEP, WORKER), "load"),
+    DRILL: "faults",
+    CHECK: "checks",
+}
+"""The page of the manual that explains a command."""
 _FLAG_WIDTH = 26
 """Width of the flags' column; the text of a longer flag starts on the next line."""
 
@@ -120,6 +134,7 @@ def help_text(command: str, *, everything: bool = False) -> str:
             "Without a command or --headless, it opens the TUI.\n\n"
             f"Try it on a demo cluster:  {PROGRAM} --demo\n"
             f"Check your own, read-only: {PROGRAM} status --nodes HOST:PORT\n"
+            f"Read the manual:           {PROGRAM} {DOCS}\n"
         )
         general.append(("--help-keys", "list the key bindings and their names for the settings file, and exit"))
         general.append(("--help-thresholds", "show the syntax and metrics of thresholds, and exit"))
@@ -128,6 +143,10 @@ def help_text(command: str, *, everything: bool = False) -> str:
         summary = SUBCOMMANDS[command]
         formatter.write_usage(f"{PROGRAM} {command}", f"[flags] {WORDS.get(command, '')}".rstrip(), prefix="usage: ")
         formatter.write(f"\n{summary[0].upper()}{summary[1:]}.\n")
+        if command == DOCS:
+            formatter.write_text(f"The topics are {', '.join(docs.topics())}.")
+            return formatter.getvalue().rstrip()
+        formatter.write(f"Manual: {PROGRAM} {DOCS} {_TOPICS.get(command, 'commands')}\n")
     groups = [("most used", [_brief(BY_NAME[name], command) for name in short])] if short else _groups(command)
     if command == BENCH:
         groups.insert(len(short), ("commands", list(SUBCOMMANDS.items())))

@@ -11,7 +11,7 @@ from confman_tui.settings import values
 
 BENCH, DEMO, CLEAN, DRILL, SWEEP, WORKER = "bench", "demo", "clean", "drill", "sweep", "worker"
 RUNS, COMPARE, REPORT, REPLAY, EXPORT = "runs", "compare", "report", "replay", "export"
-CHECK = "check"
+CHECK, DOCS = "check", "docs"
 CAPACITY, STATUS, WATCH = "capacity", "status", "watch"
 """The commands: the benchmark itself (no word on the command line), and the subcommands."""
 SUBCOMMANDS = {
@@ -29,6 +29,7 @@ SUBCOMMANDS = {
     REPLAY: "replay a saved run in the TUI",
     EXPORT: "export a run's terminal recording or operation history",
     CHECK: "check a saved run again, or a history file for linearizability",
+    DOCS: "show the manual; as plain text in a pipe",
 }
 """Description of each subcommand in ``--help``."""
 WORDS = {
@@ -38,6 +39,7 @@ WORDS = {
     REPLAY: "ID",
     EXPORT: "ID",
     CHECK: "ID | FILE",
+    DOCS: "[TOPIC]",
 }
 """The words that follow a subcommand; those not listed take none."""
 
@@ -53,6 +55,7 @@ NEEDS_CLUSTER = POLLS | {CLEAN}
 READS_RUNS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT, CHECK})
 """Commands that work on kept runs and need no cluster."""
 EVERY_COMMAND = NEEDS_CLUSTER | {DEMO, WORKER} | READS_RUNS
+"""All but ``docs``, which reads no settings."""
 
 PROGRAM = "confman-tui"
 ENV_PREFIX = "CONFMAN_BENCH_"

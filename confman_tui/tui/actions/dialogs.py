@@ -77,6 +77,15 @@ class DialogActions(BaseApp):
         """Open the help."""
         self.push_screen(HelpDialog(self.shown_key, self.TABLE))
 
+    def action_manual(self) -> None:
+        """Replace the help by the manual, unless laying out its pages would take CPU time from the load."""
+        if self.state.loads_here and not self.state.replayed:
+            self.say("Not during a run: it would slow the load. Use confman-tui docs in another terminal.", "warning")
+            return
+        from confman_tui.tui.screens.manual import ManualScreen  # slow to import
+
+        self.switch_screen(ManualScreen())
+
     def action_command_palette(self) -> None:
         """Open the palette, unless it is open."""
         if not isinstance(self.screen, CommandPalette):

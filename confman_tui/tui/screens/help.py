@@ -67,6 +67,7 @@ class HelpDialog(Dialog[None]):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("q,enter", "dismiss_dialog", "Close", show=False),
         Binding("question_mark", "dismiss_dialog", "Close", show=False, id="help"),
+        Binding("d", "app.manual", "Manual", show=False),
     ]
 
     def __init__(self, shown_key: Callable[[str], str], table: KeyTable = LIVE) -> None:
@@ -75,7 +76,7 @@ class HelpDialog(Dialog[None]):
         self._table = table
 
     def compose(self) -> ComposeResult:
-        with Box("help", self.reading_keys, wide=True, id="help-text"), Container(id="help-columns"):
+        with Box("help", f"d manual · {self.reading_keys}", wide=True, id="help-text"), Container(id="help-columns"):
             yield Static(id="help-keys", markup=False)
             yield Static(id="help-meanings", markup=False)
 

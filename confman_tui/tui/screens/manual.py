@@ -1,0 +1,144 @@
+"""The manual's viewer, over the dashboard or on its own (``confman-tui docs``)."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path, PurePath
+from typing import ClassVar
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.screen import ModalScreen
+from textual.widgets import Footer, MarkdownViewer
+
+from confman_tui import docs
+from confman_tui.core import signals
+from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
+from confman_tui.tui.screens.choice import ChoiceDialog
+from confman_tui.tui.textual_hacks import CrashKeepingApp, ScreenUnderDialogs
+
+SECTIONS_WIDTH = 140
+"""From this width of the screen on, the list of sections is shown at first."""
+_TABLE = re.compile(r"^\| (?:flag|field|column) \|.*\n\|-.*\n((?:\|.*\n)+)", re.MULTILINE)
+
+
+def compact_tables(page: str) -> str:
+    """Turn each table of flags, fields or columns into one paragraph, with a line per row.
+
+    Textual makes a widget of every table cell, and the reference pages have thousands.
+    """
+
+    def line(row: str) -> str:
+        first, *others = (cell.strip().replace(r"\|", "|") for cell in re.split(r"(?<!\\)\|", row)[1:-1])
+        return f"**{first}** {' · '.join(filter(None, others))}"
+
+    return _TABLE.sub(lambda table: "  \n".join(map(line, table[1].splitlines())) + "\n", page)
+
+
+class PageViewer(MarkdownViewer):
+    """Follows links between the manual's pages, and remembers the way back."""
+
+    def __init__(self) -> None:
+        super().__init__(open_links=False)
+        self.topic = ""
+        self._trail: list[tuple[str, float]] = []
+        """The topic and scroll position at each link that was followed."""
+
+    async def go(self, location: str | PurePath) -> None:
+        page, _, anchor = str(location).partition("#")
+        topic = page.removesuffix(".md") or self.topic
+        if topic not in docs.topics():
+            self.notify(str(location), title="Not in the manual", markup=False)
+            return
+        if self.topic:
+            self._trail.append((self.topic, self.scroll_y))
+        await self._show(topic, 0)
+        self.call_after_refresh(self.document.goto_anchor, anchor)
+
+    async def back(self) -> None:
+        if self._trail:
+            await self._show(*self._trail.pop())
+
+    async def _show(self, topic: str, scroll_y: float) -> None:
+        if topic != self.topic:
+            self.topic = topic
+            await self.document.update(compact_tables(docs.read_page(topic)))
+        self.scroll_to(y=scroll_y, animate=False)
+
+
+class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
+    AUTO_FOCUS = "Markdown"
+    DEFAULT_CSS = "ManualScreen { background: $surface; MarkdownTableOfContents { max-width: 44; } }"
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("t", "topics", "topics"),
+        Binding("s", "sections", "sections"),
+        Binding("backspace", "back", "back"),
+        Binding("escape,q", "close", "close"),
+    ]
+
+    def __init__(self, topic: str = docs.INDEX) -> None:
+        super().__init__()
+        self._first_topic = topic
+        self.viewer = PageViewer()
+
+    def compose(self) -> ComposeResult:
+        yield self.viewer
+        yield Footer(show_command_palette=False)
+
+    async def on_mount(self) -> None:
+        self.viewer.show_table_of_contents = self.app.size.width >= SECTIONS_WIDTH
+        await self.viewer.go(self._first_topic)
+
+    def action_topics(self) -> None:
+        async def on_chosen(topic: str | None) -> None:
+            if topic is not None:
+                await self.viewer.go(topic)
+
+        topics = docs.topics()
+        choices = tuple((topic, topic) for topic in topics)
+        self.app.push_screen(ChoiceDialog("topics", "", choices, topics.index(self.viewer.topic)), on_chosen)
+
+    def action_sections(self) -> None:
+        self.viewer.show_table_of_contents ^= True
+        self.query_one("Tree" if self.viewer.show_table_of_contents else "Markdown").focus()
+
+    async def action_back(self) -> None:
+        await self.viewer.back()
+
+    def action_close(self) -> None:
+        if len(self.app.screen_stack) > 1:
+            self.dismiss()
+        else:
+            self.app.exit(EXIT_OK)
+
+
+class ManualApp(CrashKeepingApp):
+    """The manual without a dashboard."""
+
+    CSS_PATH = Path(__file__).parents[1] / "styles" / "dialogs.tcss"
+    ENABLE_COMMAND_PALETTE = False
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("ctrl+c", "quit", show=False, priority=True)]
+
+    def __init__(self, topic: str, theme: str | None = None) -> None:
+        super().__init__()
+        self._topic = topic
+        self.theme = theme or self.theme
+
+    def get_default_screen(self) -> ManualScreen:
+        return ManualScreen(self._topic)
+
+    def copy(self, text: str, what: str) -> None:
+        """Copy a dialog's text, as every dialog's host must."""
+        self.copy_to_clipboard(text)
+
+    def show(self) -> int:
+        """Run until the user or a signal closes the manual, and return the exit code."""
+
+        def leave(signal_name: str) -> None:
+            self.exit(EXIT_INTERRUPTED)
+
+        with signals.handled(leave, leave):
+            code = self.run()
+        if self.crash is not None:
+            raise self.crash
+        return code or EXIT_OK

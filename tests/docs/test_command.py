@@ -1,0 +1,52 @@
+"""``confman-tui docs`` in a pipe and on a terminal."""
+
+import signal
+
+import pytest
+
+from confman_tui import cli
+from tests.support.terminal import TerminalProgram
+
+
+@pytest.mark.parametrize("words", [["flags"], ["FLAGS.md"]])
+def test_a_pipe_gets_text_without_comments_and_link_targets(small_manual, capsys, words):
+    assert cli.main(["docs", *words]) == 0
+    assert capsys.readouterr().out == "| flag | meaning |\n|---|---|\n| `--a` | p99<5 \\| drills (docs faults); b |\n"
+
+
+def test_the_index_needs_no_topic_and_no_valid_settings(small_manual, capsys, monkeypatch):
+    monkeypatch.setenv("CONFMAN_BENCH_USERS", "many")
+    assert cli.main(["docs"]) == 0
+    assert capsys.readouterr().out == "# Manual\n\nFaults, [a site](https://example.com/a.md) and flags.\n"
+
+
+@pytest.mark.parametrize("words", [["nothing"], ["../docs/faults"], ["faults", "flags"]])
+def test_an_unknown_topic_gets_the_topics(small_manual, capsys, words):
+    assert cli.main(["docs", *words]) == 2
+    assert capsys.readouterr() == (
+        "",
+        "confman-tui: the manual has no such topic; the topics are index, faults, flags\n",
+    )
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize(("ending", "code"), [("q", 0), ("\x03", 0), (signal.SIGTERM, 130)])
+def test_a_terminal_gets_the_viewer_and_is_restored(tmp_path, ending, code):
+    program = TerminalProgram(["docs"], tmp_path)
+    try:
+        program.wait_shows("Manual")
+        program.press(ending) if isinstance(ending, str) else program.process.send_signal(ending)
+        assert program.wait_end() == code
+        program.wait_restored()
+    finally:
+        program.end()
+
+
+@pytest.mark.heavy
+def test_a_terminal_that_can_not_show_the_viewer_gets_text(tmp_path):
+    program = TerminalProgram(["docs"], tmp_path, TERM="dumb")
+    try:
+        assert program.wait_end() == 0
+        program.wait_shows("# Manual")
+    finally:
+        program.end()

@@ -1,0 +1,70 @@
+"""The manual's viewer, on its own and over the dashboard."""
+
+import pytest
+
+from confman_tui.tui.screens.help import HelpDialog
+from confman_tui.tui.screens.manual import ManualApp, ManualScreen
+from confman_tui.tui.textual_hacks import shown_rows
+from tests.support import screen_story
+from tests.support.screen import open_screen
+from tests.support.waiting import until
+
+pytestmark = pytest.mark.heavy
+
+
+async def shown(app, text):
+    """Wait until the text is on the screen, and return its position."""
+    await until(lambda: any(text in row.text for row in shown_rows(app)), text)
+    return next((row.text.index(text), y) for y, row in enumerate(shown_rows(app)) if text in row.text)
+
+
+async def test_links_lead_to_their_section_and_backspace_leads_back(small_manual):
+    app = ManualApp("index")
+    async with app.run_test(size=(80, 24)) as pilot:
+        await pilot.click(offset=await shown(app, "Faults"))
+        await shown(app, "the top")
+        await pilot.wait_for_scheduled_animations()
+        await pilot.click(offset=await shown(app, "the top"))
+        await shown(app, "Faults")
+        await pilot.wait_for_scheduled_animations()
+        await pilot.press("backspace")
+        await shown(app, "Drills")
+        await pilot.press("backspace", "backspace")
+        await pilot.click(offset=await shown(app, "a site"))
+        await until(
+            lambda: [note.message for note in app._notifications] == ["https://example.com/a.md"], "the address"
+        )
+        assert app.screen.viewer.topic == "index"
+    assert app.crash is None
+
+
+async def test_keys_alone_reach_every_topic(small_manual):
+    app = ManualApp("index")
+    async with app.run_test(size=(80, 24)) as pilot:
+        await shown(app, "Faults")
+        await pilot.press("t", "c", "question_mark", "f2", "down", "down", "enter")
+        await shown(app, "--a p99<5 | drills; b")
+        await pilot.press("q")
+    assert (app.crash, app.return_value) == (None, 0)
+
+
+async def test_the_help_opens_the_manual_and_its_keys_do_not_reach_the_cluster(small_manual, tmp_path):
+    async with open_screen(tmp_path) as board:
+        await board.press("question_mark")
+        assert "d manual" in board.text()
+        await board.press("d")
+        await shown(board.app, "a site")
+        assert isinstance(board.app.screen, ManualScreen)
+        calls = list(board.session.calls)
+        await board.press("k", "2", "escape")
+        assert board.at_home()
+        assert board.session.calls == calls
+
+
+async def test_the_manual_does_not_open_while_it_would_slow_the_load(tmp_path):
+    async with open_screen(tmp_path) as board:
+        await board.play(screen_story.election_run(screen_story.START), until=screen_story.START + 35)
+        assert board.app.state.loads_here
+        await board.press("question_mark", "d")
+        assert isinstance(board.app.screen, HelpDialog)
+        assert "confman-tui docs" in board.toasts()[-1]
