@@ -157,11 +157,12 @@ async def remove(
         done += 1
         progress(done, total)
 
+    at_once = 1 if client.key_by_key else client.concurrency  # the keys of each are deleted concurrently
     progress(0, total)
     with contextlib.suppress(StoppedError):
-        await requests.each(namespaces, delete, client.concurrency)
+        await requests.each(namespaces, delete, at_once)
         await asyncio.sleep(_SETTLE_S)
-        await requests.each(namespaces, look_again, client.concurrency)
+        await requests.each(namespaces, look_again, at_once)
 
 
 async def _others(client: ConfmanClient, node: str, doomed: Sequence[str]) -> bool:
