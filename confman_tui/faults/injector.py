@@ -14,7 +14,16 @@ from confman_tui.faults.control import FaultRefusedError, NodeControl
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.quorum import quorum_risk
-from confman_tui.settings.fault_kinds import AWAY, DONE, ENDS_PROCESS, UNDONE_BY, USUAL_DELAY_S, USUAL_LOSS, done_words
+from confman_tui.settings.fault_kinds import (
+    AWAY,
+    DONE,
+    ENDS_PROCESS,
+    UNDONE_BY,
+    USUAL_DELAY_S,
+    USUAL_LOSS,
+    WORSE_LINKS,
+    done_words,
+)
 from confman_tui.settings.fault_means import FaultMeans
 
 _HANGING_CLIENTS = (
@@ -85,7 +94,8 @@ class FaultInjector:
             self._check(kind, node, peer)
             hurts, risk = kind in UNDONE_BY, self.quorum_risk(kind, node, peer)
             target = self._control.describe(node, kind, peer) if hurts else self.name(node)
-            warnings = [f"No write will succeed until a node is back: {risk}."] if risk else []
+            effect = "Writes may fail" if kind in WORSE_LINKS else "No write will succeed"
+            warnings = [f"{effect} until a node is back: {risk}."] if risk else []
             if kind in ENDS_PROCESS and (why := self.means.why_not(FaultKind.RESTART)):
                 warnings.append(f"This can't be undone from here: {why}.")
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.means.demo:

@@ -13,7 +13,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import NO_ANSWER_STATES
 from confman_tui.core.quorum import quorum_of
 from confman_tui.faults.fault_log import FaultLog
-from confman_tui.settings.fault_kinds import AWAY, DONE, FaultKind
+from confman_tui.settings.fault_kinds import AWAY, DONE, WORSE_LINKS, FaultKind
 
 
 def unavailable(log: FaultLog) -> dict[str, str]:
@@ -55,9 +55,12 @@ def why_never_safe(membership: Membership, what: str) -> str:
 def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
     """Why this fault may leave no quorum, as a clause; empty if it is safe."""
     already_away = any(cycle.fault.kind in AWAY for cycle in log.standing(node))
-    if kind not in AWAY or already_away or not log.view.membership.votes([node]):
+    membership = log.view.membership
+    if kind not in (*AWAY, *WORSE_LINKS) or already_away or not membership.votes([node]):
         return ""
-    return risk_of_losing(log.health.assess(log.view), node, unavailable(log))
+    # Worse links may take a voter out. Where none can ever be spared, it is enough that all of them work.
+    stays = kind in WORSE_LINKS and len(membership.voters) == membership.quorum
+    return risk_of_losing(log.health.assess(log.view), "" if stays else node, unavailable(log))
 
 
 def risk_of_losing(health: ClusterHealth, endpoint: str, missing: Mapping[str, str]) -> str:
@@ -65,7 +68,7 @@ def risk_of_losing(health: ClusterHealth, endpoint: str, missing: Mapping[str, s
 
     Args:
         health: with the evidence.
-        endpoint: of that voter.
+        endpoint: of that voter; empty if all remain.
         missing: see `unavailable`.
     """
     if health.contradictions:
