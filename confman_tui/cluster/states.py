@@ -30,6 +30,16 @@ class MemberCheck:
 
 
 @dataclass(frozen=True, slots=True)
+class ListedVoters:
+    """The voters according to one node."""
+
+    at: float = 0.0
+    """When it was asked; 0 until the first request has ended."""
+    raft_ids: tuple[str, ...] = ()
+    """Empty if it did not tell."""
+
+
+@dataclass(frozen=True, slots=True)
 class Poll:
     """One poll of one node and its outcome."""
 
@@ -62,6 +72,8 @@ class Poll:
     """The node's latest, on systems that offer one."""
     response: Poll | None = None
     """If the endpoint is a load balancer: the poll as the member behind it answered it."""
+    listed: ListedVoters | None = None
+    """The node's latest, on systems that list their members."""
 
 
 class NodeState(StrEnum):

@@ -29,6 +29,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.observer.balancers import BalancerWatch
 from confman_tui.observer.member_checks import MemberChecker
+from confman_tui.observer.member_lists import MemberLists
 from confman_tui.observer.member_tracker import MemberWatch
 from confman_tui.observer.messages import (
     BeAlert,
@@ -119,6 +120,7 @@ class Watch:
         self._members = MemberWatch(
             self._machine.membership, self._client, self._on_members, self._clock, discover=options.discover
         )
+        self._lists = MemberLists(self._client)
         signs, transport = signs_of(system), transport_for(options.access.protocol, tls)
         self._checker = (
             MemberChecker(signs, transport, self._clock, self._pace.poll_timeout_s, self._client) if signs else None
@@ -183,6 +185,7 @@ class Watch:
         """End everything."""
         await self._members.stop()
         await self._poller.stop()
+        await self._lists.stop()
         if self._checker is not None:
             await self._checker.stop()
         if self._scraper is not None:
@@ -258,7 +261,7 @@ class Watch:
             return
         poll = self._members.screen(self._balancers.screen(poll, self._machine.membership))
         if self._checker is not None:
-            poll = self._checker.attach(poll)
+            poll = self._lists.attach(self._checker.attach(poll), self._machine.membership)
         facts = self._machine.apply(poll)
         now = self._clock()
         view = self._machine.view(now)

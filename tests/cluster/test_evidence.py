@@ -7,7 +7,7 @@ import pytest
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.health.tracker import HealthTracker
-from confman_tui.cluster.states import MemberCheck, Poll, PollKind
+from confman_tui.cluster.states import ListedVoters, MemberCheck, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk
@@ -38,7 +38,9 @@ class Cluster:
             self.states.add(health.state)
         return health
 
-    def _report(self, place, *, serves=True, silent=False, responds=True, leader="0", peers="012", **vitals):
+    def _report(
+        self, place, *, serves=True, silent=False, responds=True, leader="0", peers="012", lists="012", **vitals
+    ):
         url, checked = URLS[place], self.now // 1 - 0.1
         check = MemberCheck(checked, checked * responds, serves)
         poll = Poll(url, self.now, self.now + 0.001, PollKind.TIMEOUT, detail="timed out", check=check)
@@ -47,13 +49,14 @@ class Cluster:
             poll = replace(poll, kind=PollKind.ANSWER, ready=True, term=2, leader=leader, own_name=str(place))
             vitals = replace(Vitals(commit_index=index, applied_index=index, revision=index), **vitals)
             poll = replace(poll, role="leader" if leader == str(place) else "follower", vitals=vitals)
+            poll = replace(poll, ready=bool(leader), listed=ListedVoters(checked, tuple(lists)))
             metrics = HealthMetrics(live_peers=tuple(f"a{peer}" for peer in peers))
             self.tracker.take_scrape(NodeScrape(url, self.now, health=metrics))
         self.machine.apply(poll)
         self.tracker.take_poll(poll)
 
-    def risk(self):
-        return quorum_risk(self.log, FaultKind.KILL, URLS[0])
+    def risk(self, kind=FaultKind.KILL):
+        return quorum_risk(self.log, kind, URLS[0])
 
 
 FAILS, SILENT = {"serves": False}, {"silent": True, "serves": False, "responds": False}
@@ -87,8 +90,9 @@ def test_a_lasting_failure_is_found_and_a_brief_one_is_only_unknown(cluster, ove
     assert cluster.states == {"healthy"}
     health = cluster.run(6, **overrides)
     assert (health.state, health.findings[0].kind, health.tolerates) == (state, kind, 0)
-    assert risk in cluster.risk()
-    assert (cluster.run(3).findings, cluster.risk()) == ((), "")
+    kinds = (FaultKind.KILL, FaultKind.SLOW, FaultKind.LOSE)
+    assert all(risk in cluster.risk(kind) for kind in kinds)
+    assert (cluster.run(3).findings, {cluster.risk(kind) for kind in kinds}) == ((), {""})
 
 
 def test_no_fault_is_safe_while_the_evidence_is_unknown(cluster):
@@ -126,6 +130,35 @@ def test_two_leaders_are_a_split_brain_only_if_both_serve(cluster):
     health = cluster.run(2, n3={"leader": "2"})
     assert [finding.kind for finding in health.contradictions] == ["split_brain"]
     assert "split brain: (n1, n2) and (n3)" in cluster.risk()
+
+
+LEADERLESS = {"leader": None, **FAILS, **STUCK}
+
+
+@pytest.mark.parametrize(
+    "overrides", [{"n1": {"lists": "0"}, "n2": SILENT, "n3": LEADERLESS}, {"n3": {"lists": "0123"}}]
+)
+def test_member_lists_that_keep_contradicting_each_other_are_critical(cluster, overrides):
+    health = cluster.run(1, **overrides)
+    assert (health.contradictions, health.settled) == ((), False)
+    health = cluster.run(3, **overrides)
+    assert (health.state, health.findings[0].kind) == ("unavailable", "members_disagree")
+    assert "member lists disagree" in cluster.risk()
+    assert cluster.run(3).state == "healthy"
+
+
+@pytest.mark.parametrize("behind", [LEADERLESS, STUCK])
+@pytest.mark.parametrize("changed", ["012", "01", "0123", "01234", "013", "234"])
+def test_a_member_that_missed_membership_changes_contradicts_nobody(cluster, changed, behind):
+    cluster.run(1, n3=behind)
+    assert not cluster.run(8, n1={"lists": changed}, n2={"lists": changed}, n3=behind).contradictions
+
+
+def test_voters_that_were_seen_to_leave_one_by_one_are_no_split(cluster):
+    for count in (2, 1):
+        membership = cluster.machine.membership
+        cluster.machine.membership = replace(membership, members=membership.members[:count])
+        assert not cluster.run(5, n1={"lists": "01"[:count]}, n2=SILENT, n3=LEADERLESS).contradictions
 
 
 def test_our_own_partition_counts_before_the_members_report_it(cluster):

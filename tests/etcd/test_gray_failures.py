@@ -110,6 +110,24 @@ def test_a_member_that_was_forced_to_be_a_new_cluster_is_a_split_brain(tmp_path,
     assert (code, kinds(status)[0], status["failure_tolerance"]) == (14, "split_brain", 0)
 
 
+def test_a_forced_new_cluster_is_refused_although_the_other_half_has_no_quorum(tmp_path, monkeypatch):
+    with etcd_members() as cluster:
+        rogue, dead, _ = cluster.members
+        rogue.kill()
+        dead.kill()
+        rogue.peer_url = f"http://127.0.0.1:{server_port()}"
+        with monkeypatch.context() as patched:
+            patched.setenv("ETCD_FORCE_NEW_CLUSTER", "true")
+            rogue.start([rogue])
+        cluster.call(rogue, "kv/put", key="YQ==")
+        code, status = status_of(cluster.urls, tmp_path)
+        assert (code, kinds(status)[0]) == (14, "members_disagree")
+        flags = ["--headless", "--scenario", "write-1u", "--duration", "1s", "--nodes", ",".join(cluster.urls)]
+        done = run(flags, tmp_path, timeout_s=3 * DEADLINE_S)
+        assert (done.returncode, "member lists disagree" in done.stderr) == (2, True), done.stderr
+        assert cluster.call(rogue, "kv/range", key="AA==", range_end="AA==")["count"] == "1"
+
+
 def test_followers_that_cannot_reach_each_other_tolerate_no_failure(tmp_path):
     with EtcdCluster(relay=True) as cluster:
         assert cluster.wait_ready(DEADLINE_S)

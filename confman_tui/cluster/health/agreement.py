@@ -1,4 +1,4 @@
-"""Finds members that contradict each other on the leader or the data. Pure."""
+"""Finds members that contradict each other on the members, the leader or the data. Pure."""
 
 from __future__ import annotations
 
@@ -6,8 +6,10 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from itertools import combinations
 
+from confman_tui.cluster.health.member_lists import ListComparison
 from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.health.reports import DOUBT_S, Reports
+from confman_tui.cluster.membership import Membership
 
 Conflict = tuple[Problem, str]
 
@@ -16,12 +18,15 @@ class Agreement:
     """Remembers diverged data until the members are seen to agree again: under load they can't be compared."""
 
     def __init__(self) -> None:
+        self.lists = ListComparison()
         self.hashes: Mapping[str, int] = {}
         """By member name, of the data at one revision."""
         self._revisions: dict[tuple[str, str], tuple[int | None, int | None, int | None]] = {}
         """By pair of member names: an applied index, and their different revisions at it."""
 
-    def compare(self, members: Sequence[Reports], now: float) -> tuple[dict[str, Conflict], set[str]]:
+    def compare(
+        self, members: Sequence[Reports], membership: Membership, now: float
+    ) -> tuple[dict[str, Conflict], set[str]]:
         """Return the conflicts by member name, and the members whose difference may be only momentary."""
         suspects: set[str] = set()
         split: set[str] = set()
@@ -49,7 +54,12 @@ class Agreement:
                     self._revisions[pair] = one.vitals.applied_index, one.vitals.revision, other.vitals.revision
                 elif still_s > 0:
                     suspects.update(pair)
-        return self._diverged() | _split([one for one in responding if one.name in split]), suspects
+        lists = {
+            name: (Problem.MEMBERS_DISAGREE, f"the member lists disagree: {text}")
+            for name, text in self.lists.compare(members, membership, now).items()
+        }
+        # Two halves that serve have different lists too, which needs no finding of its own.
+        return self._diverged() | (_split([one for one in responding if one.name in split]) or lists), suspects
 
     def _diverged(self) -> dict[str, Conflict]:
         pairs = {

@@ -84,6 +84,8 @@ def spare_failures(members: Sequence[MemberHealth], without: Collection[str] = (
 def _contradictions(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
     advice = {
         Problem.SPLIT_BRAIN: "Stop the clients' writes, and keep one half: wipe the other's members and add them anew.",
+        Problem.MEMBERS_DISAGREE: "Was a new cluster forced (--force-new-cluster, peers.json)? Keep the members with "
+        "the right list: stop the others, wipe them and add them anew.",
         Problem.DATA_DIVERGED: "Remove the member whose data is wrong, wipe its data directory, and add it anew.",
     }
     for kind, text in dict.fromkeys(filter(None, (member.evidence.conflict for member in members))):

@@ -73,9 +73,10 @@ class Problem(StrEnum):
     SPLIT_BRAIN = "split_brain"
     DATA_DIVERGED = "data_diverged"
     CERTIFICATE_EXPIRY = "certificate_expiry"
+    MEMBERS_DISAGREE = "members_disagree"
 
 
-CONTRADICTIONS: Final = (Problem.SPLIT_BRAIN, Problem.DATA_DIVERGED)
+CONTRADICTIONS: Final = (Problem.SPLIT_BRAIN, Problem.MEMBERS_DISAGREE, Problem.DATA_DIVERGED)
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +109,7 @@ class Evidence:
     connected: bool | None = None
     """To each other voter that is not down."""
     agrees: bool | None = None
-    """With the others, on the leader and the data."""
+    """With the others, on the members, the leader and the data."""
     cut_from: tuple[str, ...] = ()
     """The names of the voters to which its link is down."""
     unconfirmed_links: tuple[str, ...] = ()
@@ -194,6 +195,8 @@ class ClusterHealth:
     """False while evidence is outstanding that more observation will bring."""
     data_not_compared: str = ""
     """Why `status` did not compare the members' data."""
+    data_comparison: str = ""
+    """The state of the latest comparison of data hashes that was asked for on the screen."""
 
     @property
     def state(self) -> Health:

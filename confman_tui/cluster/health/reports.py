@@ -8,7 +8,7 @@ from typing import Final
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.cluster.health.progress import CommitCounter
-from confman_tui.cluster.states import MemberCheck, Poll, PollKind
+from confman_tui.cluster.states import ListedVoters, MemberCheck, Poll, PollKind
 from confman_tui.systems.vitals import Vitals
 
 STALE_S: Final = 30.0
@@ -52,6 +52,9 @@ class Reports:
     """When it first reported its connections."""
     live_peers: tuple[str, ...] = ()
     live_peers_at: float = -inf
+    listed: ListedVoters = field(default_factory=ListedVoters)
+    listed_index: int | None = None
+    """The first commit index that it reported together with its present list of voters."""
     commits: CommitCounter = field(default_factory=CommitCounter)
 
     def take_poll(self, poll: Poll) -> None:
@@ -73,7 +76,12 @@ class Reports:
             self.failed_at = poll.answered
             if poll.kind is not PollKind.TIMEOUT:
                 self.served_at, self.failed_checks = -inf, ()
+        listed = poll.listed or ListedVoters()
+        if listed.raft_ids != self.listed.raft_ids:
+            self.listed_index = None
+        self.listed = listed
         if (vitals := poll.vitals) is not None:
+            self.listed_index = self.listed_index or vitals.commit_index
             if (vitals.applied_index, vitals.revision) != (self.vitals.applied_index, self.vitals.revision):
                 self.applied_since, self.has_advanced = poll.sent, self.vitals.applied_index is not None
             self.vitals, self.vitals_at = vitals, poll.sent
@@ -97,6 +105,10 @@ class Reports:
     def checks_show_nothing(self) -> bool:
         """Whether it was checked, but has neither served nor failed a request."""
         return self.check.at > 0 and self.check.serves is None and self.served_at == -inf and not self.failed_checks
+
+    def has_applied(self, index: int | None) -> bool:
+        """Whether it is known to have applied the log up to this index."""
+        return index is not None and (self.vitals.applied_index or 0) >= index
 
     def responds_without_status(self) -> bool | None:
         """For a node whose polls time out: whether it responds to other requests. Unknown at first."""

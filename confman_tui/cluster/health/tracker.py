@@ -66,6 +66,8 @@ class HealthTracker:
         self.cut_links: Callable[[], Iterable[tuple[str, str]]] = tuple
         """Returns the pairs of endpoints whose link our own fault has cut, whatever the members report."""
         self.agreement = Agreement()
+        self.data_comparison = ""
+        """See `ClusterHealth`."""
         self.expiries: Sequence[Expiry] = ()
         self._limits = limits
         self._checks, self._links = checks, links
@@ -138,9 +140,13 @@ class HealthTracker:
         # Two leaders are an election that is about to end, or a split brain that the next checks will show.
         leaders = {node.names_leader for node in view.nodes if node.ready}
         outstanding |= self._checks and len(leaders) > 1 and not health.contradictions
+        outstanding |= self.agreement.lists.pending
         outstanding &= not (refused and all(one.check.at > one.named_since + DOUBT_S for one in ready))
         return replace(
-            health, commits_per_s=commits.rate() if has_leader else None, settled=not (outstanding or awaited)
+            health,
+            commits_per_s=commits.rate() if has_leader else None,
+            settled=not (outstanding or awaited),
+            data_comparison=self.data_comparison,
         )
 
     def _service(self, view: ClusterView) -> tuple[bool, bool]:
@@ -161,7 +167,9 @@ class HealthTracker:
         for url, name in short_names([node.node for node in view.nodes]).items():
             member, reports = view.membership.member(url), self._reports[url]
             reports.name = _name(member, view) if member and view.membership.reported else reports.name or name
-        conflicts, suspects = self.agreement.compare([self._reports[node.node] for node in view.nodes], view.at)
+        conflicts, suspects = self.agreement.compare(
+            [self._reports[node.node] for node in view.nodes], view.membership, view.at
+        )
         members = []
         for node in view.nodes:
             follows_unreachable = may_serve and node.state is NodeState.FOLLOWER_OF_DEAD

@@ -1,0 +1,62 @@
+"""Finds member lists that contradict each other, and tells them from lists that are only outdated. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import permutations
+
+from confman_tui.cluster.health.reports import DOUBT_S, Reports
+from confman_tui.cluster.membership import Membership
+from confman_tui.core.quorum import quorum_of
+
+
+class ListComparison:
+    """A different list alone shows nothing: a member that lags or is cut off has one too."""
+
+    def __init__(self) -> None:
+        self.pending = False
+        """Whether a list is awaited, or a contradiction is not confirmed yet."""
+        self._since: dict[tuple[str, str], float] = {}
+        self._voters: set[str] = set()
+        self._left: set[str] = set()
+        """The voters that were seen to leave while a quorum stayed."""
+
+    def compare(self, members: Sequence[Reports], membership: Membership, now: float) -> dict[str, str]:
+        """Return the lasting contradiction in which each member takes part, by its name."""
+        self._follow({member.raft_id for member in membership.voters if membership.reported})
+        listing = [member for member in members if member.poll and member.poll.listed]
+        found = {
+            (one.name, other.name): (min(one.listed.at, other.listed.at), text)
+            for one, other in permutations(listing, 2)
+            if one.listed.raft_ids and other.listed.raft_ids and (text := self._contradiction(one, other, now))
+        }
+        self._since = {pair: self._since.get(pair, now) for pair in found}
+        lasting = {pair: text for pair, (read_at, text) in found.items() if read_at > self._since[pair] + DOUBT_S}
+        self.pending = not lasting and (bool(found) or any(not member.listed.at for member in listing))
+        return {name: lasting[min(lasting)] for pair in lasting for name in pair}
+
+    def _follow(self, voters: set[str]) -> None:
+        if len(gone := self._voters - voters) < quorum_of(len(self._voters)):
+            self._left |= gone
+        self._left -= voters
+        self._voters = voters
+
+    def _contradiction(self, one: Reports, other: Reports, now: float) -> str:
+        """Describe how a member that serves contradicts another one; empty if the other may just be behind."""
+        assert one.poll is not None
+        assert other.poll is not None
+        own, others = set(one.listed.raft_ids), set(other.listed.raft_ids)
+        if own == others or not one.poll.leader or not one.serves(now, one.named_since):
+            return ""
+        if one.poll.leader == other.poll.leader:
+            if one.has_applied(other.listed_index) and other.has_applied(one.listed_index):
+                return f"{one.name} and {other.name} have applied the same log, but list different voters"
+            return ""
+        # Raft removes one voter at a time. Those dropped all at once could elect a leader of their own.
+        dropped = others - own - self._left
+        if other.poll.own_name in dropped and len(dropped) >= quorum_of(len(others)):
+            return (
+                f"{one.name} serves in a cluster that has dropped {len(dropped)} of the {len(others)} voters that "
+                f"{other.name} lists, enough for a quorum of their own"
+            )
+        return ""

@@ -1,0 +1,67 @@
+"""Reads each member's own list of voters: once, and then regularly only while the members disagree."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+from math import inf
+from typing import Final
+
+from confman_tui.clients.client import ConfmanClient
+from confman_tui.cluster.discovery import TIMEOUT_S
+from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.states import ListedVoters, Poll
+from confman_tui.core.errors import ClusterError
+
+EVERY_S: Final = 1.0
+
+
+class MemberLists:
+    """Starts a request when a poll finds it due, and attaches the result to the following polls."""
+
+    def __init__(self, client: ConfmanClient) -> None:
+        self._client = client
+        self._lists: dict[str, ListedVoters] = {}
+        self._leaders: dict[str, str | None] = {}
+        """Whom each responding member names."""
+        self._reading: dict[str, asyncio.Task[None]] = {}
+
+    def attach(self, poll: Poll, membership: Membership) -> Poll:
+        """Add the member's latest list to its poll."""
+        node = poll.node
+        if poll.own_name is None or poll.proxy or poll.learner or not membership.reported:
+            self._leaders.pop(node, None)
+            self._lists.pop(node, None)
+            return poll
+        if len(membership.endpoints) < 2:
+            return poll
+        self._leaders[node] = poll.leader
+        listed = self._lists.get(node, ListedVoters())
+        due = node not in self._reading and poll.sent - (listed.at or -inf) >= EVERY_S
+        if due and (not listed.at or self._disagree(membership)):
+            self._reading[node] = asyncio.create_task(self._read(node, poll.sent), name=f"member list of {node}")
+            return replace(poll, listed=listed, requests=poll.requests + 1)
+        return replace(poll, listed=listed)
+
+    async def stop(self) -> None:
+        """Cancel the requests in flight."""
+        tasks = list(self._reading.values())
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    def _disagree(self, membership: Membership) -> bool:
+        voters = {member.raft_id for member in membership.voters}
+        lists = [set(listed.raft_ids) for listed in self._lists.values() if listed.raft_ids]
+        return len(set(self._leaders.values())) > 1 or any(listed != voters for listed in lists)
+
+    async def _read(self, node: str, at: float) -> None:
+        try:
+            async with asyncio.timeout(TIMEOUT_S):
+                listed = await self._client.members(node)
+        except (ClusterError, TimeoutError):
+            listed = None
+        finally:
+            del self._reading[node]
+        members = listed.members if listed else ()
+        self._lists[node] = ListedVoters(at, tuple(sorted(member.raft_id for member in members if member.voter)))
