@@ -83,6 +83,9 @@ class SessionCommands(Protocol):
     def remove_leftovers(self) -> None:
         """Remove the data of earlier runs that did not clean up."""
 
+    def compare_data(self) -> None:
+        """Compare hashes of the members' data; `ClusterHealth.data_comparison` has the result."""
+
     def retry(self) -> None:
         """Look for the cluster again (phase OFFLINE)."""
 

@@ -29,6 +29,7 @@ from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
 from confman_tui.session.target.connection import Connection, MakeDemo
+from confman_tui.session.target.data_hashes import show_comparison
 from confman_tui.session.watch.watching import session_for
 from confman_tui.settings import Settings
 from confman_tui.settings.volume import Volume
@@ -174,6 +175,11 @@ class SessionThread:
     def remove_leftovers(self) -> None:
         """See `SessionCommands.remove_leftovers`."""
         self._post(Activities.begin, Activity("removing leftovers", changes.remove_leftovers))
+
+    def compare_data(self) -> None:
+        """See `SessionCommands.compare_data`."""
+        comparison = Activity("comparing the data", lambda session: show_comparison(session.cluster))
+        self._post(Activities.begin, comparison)
 
     def retry(self) -> None:
         """See `SessionCommands.retry`."""

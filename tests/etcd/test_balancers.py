@@ -44,6 +44,7 @@ def test_a_benchmark_runs_through_it(cluster, tmp_path, scenario):
     assert (row["failures"], row["elections"], cluster.key_count()) == (0, [], 0)
     assert not [reason for reason in row["reasons"] if reason["word"] != "generator-bound"]
     assert "is a load balancer" in done.stderr
+    assert "results count for this address" in " ".join(done.stderr.split())
 
 
 def test_a_watch_calls_only_the_dead_member_down_and_sees_the_election(tmp_path):

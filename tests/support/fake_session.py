@@ -91,6 +91,9 @@ class FakeSession:
     def remove_leftovers(self) -> None:
         self.calls.append(("remove_leftovers",))
 
+    def compare_data(self) -> None:
+        self.calls.append(("compare_data",))
+
     def retry(self) -> None:
         self.calls.append(("retry",))
 

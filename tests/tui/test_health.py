@@ -1,5 +1,7 @@
 """Health in the dashboard and in `watch`."""
 
+from dataclasses import replace
+
 import pytest
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
@@ -48,6 +50,19 @@ async def test_header_cards_and_dialog_show_an_alarm(tmp_path):
         assert "unavailable: NOSPACE alarm on n2 blocks all writes" in board.text()
         await board.press("m")
         assert board.at_home()
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize("watches", [False, True])
+async def test_the_members_dialog_asks_for_data_hashes_and_shows_the_result(tmp_path, watches):
+    async with open_screen(tmp_path, watches=watches) as board:
+        *_, latest = assessed(board.clock.now)
+        await board.emit(replace(latest, health=replace(latest.health, data_comparison="the hashes differ")))
+        await board.press("m")
+        await board.drawn()
+        await board.press("h")
+        assert ("compare_data",) in board.session.calls
+        assert "the hashes differ" in board.text()
 
 
 @pytest.mark.heavy

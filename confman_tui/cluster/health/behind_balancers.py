@@ -46,7 +46,10 @@ class BehindBalancers:
         """Say which endpoints are balancers."""
         for url in sorted(self.endpoints.union(membership.balancers)):
             text = f"{full_name(url)} is a load balancer or proxy: different members respond through it"
-            advice = "Whether each member serves is checked only at its own address."
+            advice = (
+                "The load's results count for this address, not for the member that served them. "
+                "Whether each member serves is checked only at its own address."
+            )
             yield HealthFinding(Problem.BALANCER, Severity.INFO, text, advice, full_name(url))
 
 

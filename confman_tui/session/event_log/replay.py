@@ -182,7 +182,7 @@ class ReplaySession:
     run_scenarios = stop = choose_tier = override = change_rate = vary = set_routing = sweep = find_capacity = (
         put_back
     ) = _refuse
-    seed_after_all = remove_leftovers = retry = start_demo = cause_fault = revive = drill = _refuse
+    seed_after_all = remove_leftovers = retry = start_demo = cause_fault = revive = drill = compare_data = _refuse
 
     def start(self, sink: Sink) -> None:
         """Only notices go to ``sink``; the app takes events by `due`."""

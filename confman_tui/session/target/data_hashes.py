@@ -1,4 +1,4 @@
-"""Compares hashes of the members' data, for `status` and before the first write."""
+"""Compares hashes of the members' data, for `status`, the members dialog and before the first write."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from typing import Final
 from confman_tui.clients.bounds import HEALTH_BYTES
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.core.errors import ClusterError
+from confman_tui.results.formatting import clock_time
 from confman_tui.session.target.connection import Connection
 from confman_tui.systems.interface import Meaning
 from confman_tui.systems.signs import DataHash, signs_of
@@ -40,6 +41,40 @@ async def with_data_compared(cluster: Connection, health: ClusterHealth, *, aske
     return replace(
         tracker.assess(cluster.monitor.view), data_not_compared=left_out and f"data hashes of {left_out}{why}"
     )
+
+
+async def show_comparison(cluster: Connection) -> None:
+    """Compare the data whatever its size, and emit the health with the progress and the result."""
+    monitor, tracker = cluster.monitor, cluster.monitor.health.tracker
+    signs = signs_of(cluster.system)
+    if signs is None or signs.data_hash is None:
+        tracker.data_comparison = f"{cluster.system.facts.title} has no data hashes, so the data can't be compared."
+    else:
+        tracker.data_comparison = "Comparing the data hashes…"
+        monitor.health.refresh(monitor.view)
+        result = await _compare_again(cluster)
+        tracker.data_comparison = f"At {clock_time(monitor.view.at)}, {result}."
+    monitor.health.refresh(monitor.view)
+
+
+async def _compare_again(cluster: Connection) -> str:
+    """Return the result as a clause. An earlier difference stands unless its members are compared again, or gone."""
+    tracker = cluster.monitor.health.tracker
+    agreement = tracker.agreement
+    # A member whose data has diverged does not count as working, and would be left out.
+    earlier, agreement.hashes = agreement.hashes, {}
+    health = tracker.assess(cluster.monitor.view)
+    agreement.hashes = earlier = {one.name: earlier[one.name] for one in health.members if one.name in earlier}
+    if health.contradictions or len(health.members) < 2:
+        why = "the members contradict each other already" if health.contradictions else "there is only one member"
+        return f"no data hashes were compared: {why}"
+    missing = (await with_data_compared(cluster, health, asked=True)).data_not_compared
+    hashes = agreement.hashes
+    differ = len(set(hashes.values())) > 1
+    if not differ and len(set(earlier.values())) > 1 and not earlier.keys() <= hashes.keys():
+        agreement.hashes = earlier
+    compared = f"the data hashes of {', '.join(hashes)} {'differ' if differ else 'are equal'}" * bool(hashes)
+    return "; ".join(filter(None, (compared, missing and f"not compared: {missing}")))
 
 
 async def _hash(cluster: Connection, data_hash: DataHash, url: str, revision: int) -> tuple[int, int] | str:

@@ -55,7 +55,7 @@ class DialogActions(BaseApp):
 
     def action_members(self) -> None:
         """Open the members and their health."""
-        self.push_screen(MembersDialog(self.state, self.renderer))
+        self.push_screen(MembersDialog(self.state, self.renderer, self.session.compare_data))
 
     def action_details(self) -> None:
         """Open the figures of the chosen row."""

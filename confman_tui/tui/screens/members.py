@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import ClassVar
 
 from textual.app import ComposeResult
@@ -14,19 +15,31 @@ from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.sheet import Sheet, said
 from confman_tui.tui.state import UiState
 
+_OFFER = "h compares data hashes (etcd; not during a run). Each member reads its whole database."
+
 
 class MembersDialog(Sheet):
     """The headline, the member table, and each finding with what to do."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("m", "dismiss_dialog", "Close", show=False, id="members")]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("m", "dismiss_dialog", "Close", show=False, id="members"),
+        Binding("h", "compare_data", "Compare data hashes", show=False),
+    ]
 
-    def __init__(self, state: UiState, renderer: ChartRenderer) -> None:
+    def __init__(
+        self, state: UiState, renderer: ChartRenderer, compare_data: Callable[[], None] = lambda: None
+    ) -> None:
         super().__init__(renderer)
         self._state = state
+        self._compare_data = compare_data
 
     def compose(self) -> ComposeResult:
-        with Box("members and health", self.reading_keys, wide=True):
+        with Box("members and health", f"h compare data · {self.reading_keys}", wide=True):
             yield Static(id="health", markup=False)
+
+    def action_compare_data(self) -> None:
+        """Have the members' data hashes compared."""
+        self._compare_data()
 
     def stamp(self) -> object:
         return self._state.health
@@ -34,4 +47,5 @@ class MembersDialog(Sheet):
     def show(self) -> None:
         if (health := self._state.health) is not None:
             headline = said((health_headline(health), HEALTH_TONES[health.state]))
-            self.write("health", headline, members_table(health), findings_table(health))
+            comparison = said((health.data_comparison or _OFFER, "plain"))
+            self.write("health", headline, members_table(health), comparison, findings_table(health))
