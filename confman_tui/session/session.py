@@ -33,7 +33,7 @@ from confman_tui.session.saving.run_keeping import RunKeeping
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.target.connect_errors import environment_hint
 from confman_tui.session.target.connection import Connection, MakeDemo, start_demo
-from confman_tui.session.target.data_hashes import with_data_compared
+from confman_tui.session.target.data_hashes import compare_again, with_data_compared
 from confman_tui.session.target.identify import find_cluster
 from confman_tui.session.target.one_cluster import refuse_contradictions
 from confman_tui.session.workers import SETTLE_S, WorkerWait, worker_plan
@@ -312,13 +312,15 @@ class Session:
         return cluster
 
     async def require_agreement(self) -> None:
-        """Raise UsageError if members contradict each other. Call it before writing; data is hashed only once."""
+        """Raise UsageError if members contradict each other. Call it before writing; equal data is not hashed again."""
         cluster = self.cluster
         if cluster.demo is not None or self.settings.read_only or signs_of(cluster.system) is None:
             return
-        cluster.monitor.health.tracker.agreement.hashes = {}  # a member may have been replaced since a refusal
         health = await cluster.monitor.settled_health(self.stopping)
-        if self._compared is not cluster and not self.stopping():
+        if len(set(cluster.monitor.health.tracker.agreement.hashes.values())) > 1 and not self.stopping():
+            await compare_again(cluster)  # a member may have been replaced since
+            health = cluster.monitor.health.refresh(cluster.monitor.view)
+        elif self._compared is not cluster and not self.stopping():
             health = await with_data_compared(cluster, health, asked=False)
         refuse_contradictions(health)
         self._compared = cluster

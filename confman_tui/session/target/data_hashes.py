@@ -52,12 +52,12 @@ async def show_comparison(cluster: Connection) -> None:
     else:
         tracker.data_comparison = "Comparing the data hashes…"
         monitor.health.refresh(monitor.view)
-        result = await _compare_again(cluster)
+        result = await compare_again(cluster)
         tracker.data_comparison = f"At {clock_time(monitor.view.at)}, {result}."
     monitor.health.refresh(monitor.view)
 
 
-async def _compare_again(cluster: Connection) -> str:
+async def compare_again(cluster: Connection) -> str:
     """Return the result as a clause. An earlier difference stands unless its members are compared again, or gone."""
     tracker = cluster.monitor.health.tracker
     agreement = tracker.agreement
