@@ -162,3 +162,17 @@ async def test_the_next_runs_rate_stands_in_the_header(tmp_path):
 )
 def test_a_rate_in_words(rate, said):
     assert numbers.asked(rate) == said
+
+
+async def test_hints_name_remapped_keys(tmp_path):
+    async with open_screen(tmp_path, keymap={"overrides": "f8", "filter": "f9"}) as board:
+        await board.press("greater_than_sign")
+        assert board.toasts() == ["No fixed-rate run is in progress; F8 sets a rate for the next ones."]
+        filtered = []
+        for _ in range(3):
+            await board.press("f9")
+            filtered.append(board.text())
+        assert any("F9 shows other lines" in text for text in filtered)
+        await running(board, rate=None)
+        await board.press("less_than_sign")
+        assert board.toasts()[-1].endswith("F8 sets a rate for the next runs.")

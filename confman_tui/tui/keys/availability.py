@@ -162,10 +162,11 @@ def _why_no_drill(state: UiState) -> str | None:
 def _why_no_rate(state: UiState) -> str | None:
     if state.searching:
         return "The capacity search chooses the rate."
+    settings = shown_key("overrides", state.keys)
     if state.phase not in (Phase.RUNNING, Phase.DRILL) or state.running is None:
-        return "No fixed-rate run is in progress; u sets a rate for the next ones."
+        return f"No fixed-rate run is in progress; {settings} sets a rate for the next ones."
     if state.rate is None:
-        return "This run has no rate: it is a closed loop. u sets a rate for the next runs."
+        return f"This run has no rate: it is a closed loop. {settings} sets a rate for the next runs."
     return None
 
 

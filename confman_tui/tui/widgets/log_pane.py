@@ -15,6 +15,7 @@ from confman_tui.tui import numbers
 from confman_tui.tui.colours import Look
 from confman_tui.tui.election_card import card
 from confman_tui.tui.frame import Frame
+from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.log import LogLine, Topic, next_topic
 from confman_tui.tui.text import MAX_CHARACTERS, fit, wrap
 from confman_tui.tui.widgets.lines import Lines
@@ -68,9 +69,11 @@ class EventLogPane(Lines, can_focus=True):
         self._title = ""
         self._names: dict[str, str] = {}
         self._now = 0.0
+        self._filter_key = ""
 
     def show(self, frame: Frame) -> None:
         """Show the log as of this frame."""
+        self._filter_key = shown_key("filter", frame.state.keys)
         log = frame.state.log
         stamp = (log.total, self.topic)
         self._names, self._now = frame.state.names, frame.now
@@ -176,7 +179,8 @@ class EventLogPane(Lines, can_focus=True):
     def build(self, width: int, height: int, look: Look) -> Sequence[Content]:
         if not self._entries:
             self._rows = []
-            text = "nothing yet" if self.topic is None else f"nothing about {self.topic.value}; l shows other lines"
+            hint = f"{self._filter_key} shows other lines"
+            text = "nothing yet" if self.topic is None else f"nothing about {self.topic.value}; {hint}"
             return (Content.assemble((fit(text, width), look.dim)),)
         shown = self._page(self._top, width, height, look)
         while shown and shown[-1].entry < self.cursor:
