@@ -184,14 +184,15 @@ class ConfmanClient:
         return answer.outcome.meaning is not Meaning.MISSING
 
     async def _ask_for_namespace(self, node: str, request: Request) -> Answer:
-        try:
-            return await self._ask(node, request, missing_ok=True)
-        except KeyReadOnlyError as error:
-            if not self.system.facts.has_namespaces:
-                raise
-            said = str(error).partition(": ")[0]
-            text = f"{said}: this key may not create or delete namespaces, which requires an admin key"
-            raise KeyReadOnlyError(text) from None
+        answer = await self.invoke(node, request)
+        if answer.outcome.meaning in (Meaning.DONE, Meaning.MISSING):
+            return answer
+        if answer.outcome.meaning is Meaning.FORBIDDEN and self.system.facts.has_namespaces:
+            raise KeyReadOnlyError(
+                f"{answer.status} from {self._short.get(answer.node, answer.node)}: this key may not create or delete "
+                "namespaces, which requires an admin key"
+            )
+        raise self._error_of(answer)
 
     # Entries
 

@@ -104,7 +104,7 @@ class _HttpConnection(Connection):
                 return self._ended_by_close(seen)
             seen += len(data)
             if seen > HEADER_BYTES + self._most_bytes:
-                raise AnswerTooLarge("a body larger than an entry's")
+                raise AnswerTooLarge("a body larger than any key with its value")
             self._parser.feed_data(data)
         return self._answer
 

@@ -83,7 +83,9 @@ class Recorder:
                 second.redirected += 1
                 second.redirects[redirect_us] = second.redirects.get(redirect_us, 0) + 1
             return
-        failure = exception if isinstance(exception, RequestFailure) else RequestFailure(Cause.OTHER, "not judged")
+        failure = (
+            exception if isinstance(exception, RequestFailure) else RequestFailure(Cause.OTHER, "response not checked")
+        )
         if redirect_us is not None:
             second.redirected += 1
         counts.failed += 1

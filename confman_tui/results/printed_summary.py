@@ -12,7 +12,7 @@ from confman_tui.results.headline import headline, opening, overall_headline
 from confman_tui.results.model import DrillEnded, ScenarioResult, Series
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.sentences import PROTOCOL_REMARK, store_lines
+from confman_tui.results.tables.sentences import protocol_remarks, store_lines
 from confman_tui.results.tables.series_table import series_table
 from confman_tui.results.verdict import in_order, verdict_of
 
@@ -66,7 +66,7 @@ def _footer(runs: Sequence[ScenarioResult], *, verbose: bool) -> str:
     parts = [f"files in {one_line(str(min(folders, key=lambda one: len(one.parts))), 400)}/"] if folders else []
     if not verbose:
         parts.append(f"tier {one_line(last.tier, 20)}")
-        parts += dict.fromkeys(text for run in runs for text in run.remarks if text.startswith(PROTOCOL_REMARK))
+        parts += protocol_remarks(runs)
         parts += [] if last.fsync is None else [f"demo cluster {'with' if last.fsync else 'without'} fsync"]
         parts.append("details: --verbose")
     return f"\n{' · '.join(parts)}" if parts else ""

@@ -74,7 +74,7 @@ _LABELS = {
     "threshold broken": "threshold failed",
     "threshold unknown": "threshold without data",
     "reads unexplained": "not linearizable",
-    "writes not judged": "writes not verified",
+    "writes not judged": "writes not checked",
     "broken off": "aborted",
 }
 
@@ -126,7 +126,12 @@ def word_of(reason: ExitReason) -> str:
     saved = next((word for part, word in _SAVED_WORDS.items() if part in reason.text), "")
     if saved and reason.word in ("", NO_SUCCESS, "unavailable too long"):
         return saved
-    return reason.word or one_line(reason.text.removeprefix(f"{DRILL_NAME}: ").partition(": ")[0], 40)
+    return reason.word or one_line(bare_text(reason).partition(": ")[0], 40)  # only old saved runs have no word
+
+
+def bare_text(reason: ExitReason) -> str:
+    """Return a reason's text without the prefix that is part of a drill's stored reasons."""
+    return reason.text.removeprefix(f"{DRILL_NAME}: ")
 
 
 def verdict_of(ended: ScenarioResult | DrillEnded | Series) -> Verdict:

@@ -41,7 +41,7 @@ from confman_tui.results.tables.sentences import (
     timeout_note,
 )
 from confman_tui.results.thresholds.words import count_words, failure_words
-from confman_tui.results.verdict import State, verdict_of
+from confman_tui.results.verdict import STOPPED_EARLY, State, verdict_of
 from confman_tui.session.events import (
     CheckEnded,
     ConfirmationNeeded,
@@ -287,7 +287,7 @@ def _scenario_ended(result: ScenarioResult) -> EventLine:
     outcome, name = result.outcome, "the drill's load" if result.of_scenario == DRILL_NAME else result.name
     notes = [f"{outcome.not_started:,} never sent" * bool(outcome.not_started), result.note, timeout_note(result)]
     notes += [comparison_line(result, short=True), count_words(result.thresholds)]
-    text = " · ".join([headline(result, name), *(note for note in notes if note and note != "stopped early")])
+    text = " · ".join([headline(result, name), *(note for note in notes if note and note != STOPPED_EARLY)])
     return EventLine(outcome.ended, "■", text, Topic.RUNS, _level(result))
 
 

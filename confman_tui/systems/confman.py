@@ -281,7 +281,7 @@ class _Read:
     def value(self, body: bytes) -> str | None:
         entry = _entry(body, self._namespace, self._key)
         if entry is None:
-            raise ValueError("another entry, or none")
+            raise ValueError("another key, or none")
         return str(entry["value"])
 
 

@@ -451,10 +451,10 @@ class _Read:
         try:
             (entry,) = json.loads(body)
             if entry["Key"] != self._key:
-                raise ValueError("another entry")
+                raise ValueError("another key")
             return text_of(entry["Value"] or "")
         except (KeyError, TypeError, RecursionError) as error:
-            raise ValueError("no entry") from error
+            raise ValueError("no key") from error
 
 
 class _List(Generic[_T]):

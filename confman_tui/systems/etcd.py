@@ -13,12 +13,11 @@ from binascii import b2a_base64
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, Final, Generic, TypeVar
 
+from confman_tui.core.protocol_names import ETCD_PROTOCOLS
 from confman_tui.systems import etcd_health
 from confman_tui.systems.base64_value import EncodedValue, text_of
 from confman_tui.systems.cas import FUTURE_REVISION, Swap, Versioned
 from confman_tui.systems.interface import (
-    GRPC,
-    HTTP,
     UNKNOWN_CLIENT,
     Account,
     Entry,
@@ -105,7 +104,7 @@ class Etcd:
         ignores_case=False,
         transfers_leadership=True,
         longest_election_timeout_s=2.0,
-        protocols={HTTP: "HTTP (etcd's JSON gateway)", GRPC: "gRPC"},
+        protocols=ETCD_PROTOCOLS,
         stale_reads={_LINEARIZABLE: "", _SERIALIZABLE: "a member serves serializable reads from its local data"},
         after_cleaning="their history takes space until etcd compacts it",
         advice={
@@ -375,7 +374,7 @@ class _Read:
         if not found:
             return None
         if not isinstance(found, list) or not isinstance(found[0], dict) or found[0].get("key") != self._key.decode():
-            raise ValueError("another entry")
+            raise ValueError("another key")
         return text_of(found[0].get("value", ""))
 
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple, Protocol, TypeVar
 
+from confman_tui.core.protocol_names import protocol_remark
 from confman_tui.systems.vitals import HealthLimits, HealthSeries, Vitals
 
 T_co = TypeVar("T_co", covariant=True)
@@ -262,7 +263,7 @@ class Facts:
 
     def remarks_on(self, written_bytes: int, protocol: str) -> tuple[str, ...]:
         """The remarks on a run that wrote values of this size."""
-        named = [f"protocol: {self.protocols[protocol]}"] if protocol in self.protocols else []
+        named = [protocol_remark(self.protocols[protocol])] if protocol in self.protocols else []
         return (*named, *(text for least, text in self.remarks.items() if written_bytes >= least))
 
     def explain(self, outcome: Outcome) -> str:

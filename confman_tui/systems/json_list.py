@@ -68,7 +68,7 @@ class ListParser:
                         raise
                     break
                 if after - place > ITEM_CHARACTERS:
-                    raise ValueError("an item is larger than any entry in a list")
+                    raise ValueError("an item is larger than any key with its value in a list")
                 # A number may continue in the next bytes, unlike an item that ends with a bracket or a quote.
                 if not isinstance(item, (dict, list, str)) and not text[after:].strip(_OF_NUMBERS):
                     break

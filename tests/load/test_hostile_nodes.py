@@ -23,7 +23,7 @@ from tests.support.waiting import DEADLINE_S
 
 TIMEOUT_S = 0.4
 SIZE = 1024
-LARGE = "a body larger than an entry's"
+LARGE = "a body larger than any key with its value"
 
 
 def writes(users=2):

@@ -37,7 +37,7 @@ ENDS: dict[str, tuple[int, ScenarioResult]] = {
     "failed: results invalid": (7, replace(GOOD, outcome=replace(GOOD.outcome, invalid="worker-1 ended by signal 9"))),
     "failed: threshold failed": (9, replace(GOOD, thresholds=(BROKEN,))),
     "failed: not linearizable": (10, replace(GOOD, reads_verdict=UNEXPLAINED, strict_reads=True)),
-    "inconclusive: writes not verified": (11, replace(GOOD, verification=Verification(acknowledged=9, unread=9))),
+    "inconclusive: writes not checked": (11, replace(GOOD, verification=Verification(acknowledged=9, unread=9))),
     "failed: files not written": (
         12,
         replace(GOOD, troubles=(UNWRITTEN,)),

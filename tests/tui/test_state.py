@@ -133,7 +133,7 @@ def test_a_verification_that_was_stopped_is_no_pass_anywhere():
     ended = replace(screen_story.result("write-10u", 10, T + 15, T + 29), verification=stopped)
     apply(state, ScenarioEnded(ended), T + 30)
     assert state.exit_code == EXIT_UNJUDGED
-    assert str(state.rows["write-10u"].verdict) == "inconclusive: writes not verified"
+    assert str(state.rows["write-10u"].verdict) == "inconclusive: writes not checked"
 
 
 def test_a_run_with_other_users_ends_in_the_row_of_its_scenario():

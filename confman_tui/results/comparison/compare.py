@@ -20,6 +20,7 @@ from confman_tui.results.comparison.metrics import (
     run_sample,
 )
 from confman_tui.results.comparison.model import Metric, NotComparableError, RunComparison, Side, Verdict
+from confman_tui.results.files.output_folder import LeftOutError
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.results.statistics.joint_test import can_differ
@@ -113,7 +114,7 @@ def _pooled(runs: Sequence[StoredRun]) -> _Pooled:
         except UsageError as error:
             if len(runs) == 1:
                 raise
-            why = str(error).removesuffix(", so it is left out")
+            why = error.problem if isinstance(error, LeftOutError) else str(error)
             left_out.append(f"left out: {why.replace(f'{run.folder}/', f'{run.id}: ')}")
     if not pooled.manifests:
         raise UsageError("; ".join(left_out))
@@ -233,8 +234,9 @@ def _lost_writes(before: _Pooled, after: _Pooled) -> list[str]:
 
 def _left_out(metrics: Sequence[Metric]) -> list[str]:
     """A sentence about percentiles that no run has, because they would be its maximum."""
-    shown = {metric.words.split()[-1] for metric in metrics}
-    missing = [metric.words for metric in OF_ALL if metric.words not in shown]
+    shown = {metric.name for metric in metrics}
+    kinds = zip(OF_ALL, OF_READS, OF_WRITES, strict=True)
+    missing = [same[0].words for same in kinds if shown.isdisjoint(metric.name for metric in same)]
     return [f"left out: {', '.join(missing)}: with so few requests it equals the maximum"] if missing else []
 
 

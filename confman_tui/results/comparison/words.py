@@ -10,7 +10,7 @@ from confman_tui.results.formatting import milliseconds, one_line, sensible
 
 UNIT_WORDS = {Unit.PER_SECOND: "req/s", Unit.MICROSECONDS: "ms", Unit.SECONDS: "s", Unit.SHARE: "%"}
 """The units in which figures are shown."""
-_LEADING = ("throughput", "p50", "p99", "write downtime", "client stall")
+_LEADING = ("rps", "p50_us", "p99_us", "without_writes_s", "client_stall_s")
 """The metrics that a summary names first, and alone where there is no verdict."""
 ABOUT = (
     "throughput: difference of means, with Welch's interval; other metrics: Hodges-Lehmann shift of medians, with the "
@@ -62,12 +62,12 @@ def _signed(share: float) -> str:
 def summary(comparison: RunComparison) -> str:
     """The verdict in a sentence: what is worse, what is better, how many metrics show nothing."""
     if comparison.metrics and all(one.verdict is Verdict.TOO_FEW for one in comparison.metrics):
-        main = [one for one in comparison.metrics if one.metric.words in _LEADING] or comparison.metrics[:3]
+        main = [one for one in comparison.metrics if one.metric.name in _LEADING] or comparison.metrics[:3]
         changes = ", ".join(f"{one.metric.words} {change_words(one)}" for one in main)
         return f"{comparison.name}: {changes}; too few runs to tell"
     parts = []
     for verdict in (Verdict.WORSE, Verdict.BETTER):
-        if found := sorted(comparison.of(verdict), key=lambda one: one.metric.words not in _LEADING):
+        if found := sorted(comparison.of(verdict), key=lambda one: one.metric.name not in _LEADING):
             parts.append(f"{verdict}: {', '.join(f'{one.metric.words} {change_words(one)}' for one in found)}")
     for verdict in (Verdict.NO_DIFFERENCE, Verdict.TOO_FEW):
         if count := len(comparison.of(verdict)):
@@ -79,15 +79,15 @@ def summary(comparison: RunComparison) -> str:
 def _tail(comparison: RunComparison) -> str:
     """A remark if only the tail changed and the median shows no difference."""
     found = []
-    for kind in ("", "reads ", "writes "):
-        middle = next((one for one in comparison.metrics if one.metric.words == f"{kind}p50"), None)
+    for prefix, median in (("", "the median"), ("reads_", "reads median"), ("writes_", "writes median")):
+        middle = next((one for one in comparison.metrics if one.metric.name == f"{prefix}p50_us"), None)
         tail = [
             one
             for one in (*comparison.of(Verdict.WORSE), *comparison.of(Verdict.BETTER))
-            if one.metric.words in (f"{kind}p95", f"{kind}p99", f"{kind}p99.9")
+            if one.metric.name in (f"{prefix}p95_us", f"{prefix}p99_us", f"{prefix}p999_us")
         ]
         if middle is not None and middle.verdict is Verdict.NO_DIFFERENCE and tail:
-            found.append(f"{kind}{'median' if kind else 'the median'} shows no difference, the tail does")
+            found.append(f"{median} shows no difference, the tail does")
     return "".join(f"; {words}" for words in found)
 
 

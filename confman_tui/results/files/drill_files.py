@@ -16,7 +16,7 @@ from confman_tui.results.files.election_files import (
 )
 from confman_tui.results.files.environment import cluster_document
 from confman_tui.results.files.formats import DAMAGE, from_json, read_json, to_json, write_json, write_rows
-from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.files.output_folder import LeftOutError, ResultsError
 from confman_tui.results.files.reads_files import reads_document
 from confman_tui.results.files.return_files import return_document, return_fields
 from confman_tui.results.files.scenario_json import verdict_document
@@ -150,7 +150,7 @@ def read_drill(path: Path) -> DrillEnded:
     except DAMAGE as error:
         if isinstance(error, ResultsError):
             raise
-        raise ResultsError(f"{path} is not a drill of confman-tui, so it is left out") from error
+        raise LeftOutError(f"{path} is not a drill of confman-tui") from error
 
 
 def _round_fields(row: Mapping[str, Any], rolling: bool) -> dict[str, Any]:

@@ -28,6 +28,14 @@ class ResultsError(UsageError):
     """A results file that can't be written or read; the sentence names it."""
 
 
+class LeftOutError(ResultsError):
+    """A results file that is skipped; ``problem`` names the file and what is wrong with it."""
+
+    def __init__(self, problem: str) -> None:
+        super().__init__(f"{problem}, so it is left out")
+        self.problem = problem
+
+
 def os_error_text(error: OSError) -> str:
     """Why a file operation failed, in words."""
     if error.errno in (errno.ENOSPC, errno.EDQUOT):

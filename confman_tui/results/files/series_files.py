@@ -10,7 +10,7 @@ from typing import Any
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.files.environment import circumstances
 from confman_tui.results.files.formats import DAMAGE, from_json, read_json, to_json, write_json, write_rows
-from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.files.output_folder import LeftOutError
 from confman_tui.results.files.scenario_json import result_fields, scenario_document, verdict_document
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.results.model import ScenarioResult, Series, SeriesKind
@@ -134,7 +134,7 @@ def read_series(path: Path) -> Series:
         ]
         return from_json({**document, "kind": document["series"], "points": points}, Series)
     except DAMAGE as error:
-        raise ResultsError(f"{path} is not a series of confman-tui, so it is left out") from error
+        raise LeftOutError(f"{path} is not a series of confman-tui") from error
 
 
 def _csv_rows(series: Series) -> list[dict[str, Any]]:

@@ -13,7 +13,7 @@ from confman_tui import __version__
 from confman_tui.results.files.election_files import write_elections, write_lost, write_verdict
 from confman_tui.results.files.environment import circumstances, cluster_document
 from confman_tui.results.files.formats import DAMAGE, is_other_document, read_json, write_json
-from confman_tui.results.files.output_folder import ResultsError, path_of
+from confman_tui.results.files.output_folder import LeftOutError, path_of
 from confman_tui.results.files.reads_files import write_reads
 from confman_tui.results.files.return_files import write_returns
 from confman_tui.results.files.scenario_json import result_from, scenario_document
@@ -125,4 +125,4 @@ def read_summary(path: Path) -> tuple[ScenarioResult, dict[str, Any]]:
             why = "is broken"
         else:
             why = "is not a summary of confman-tui" if is_other_document(error) else "contains invalid values"
-        raise ResultsError(f"{path} {why}, so it is left out") from error
+        raise LeftOutError(f"{path} {why}") from error

@@ -99,6 +99,8 @@ class Mark:
     text: str
     role: str
     end: float | None = None
+    shorter: tuple[str, ...] = ()
+    """Texts to use where ``text`` does not fit."""
 
 
 @dataclass(frozen=True, slots=True)

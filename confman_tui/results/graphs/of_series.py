@@ -29,7 +29,8 @@ def series_graphs(series: Series) -> list[Graph]:
     rates = _lines(series, name, (("ok", "rps"),))
     latencies = _lines(series, name, _LATENCIES)
     knee = knee_of(series)
-    marks = () if knee is None else (Mark(knee.value, f"knee {value_label(series.kind, knee.value)}", "knee"),)
+    label = "" if knee is None else value_label(series.kind, knee.value)
+    marks = () if knee is None else (Mark(knee.value, f"knee {label}", "knee", shorter=(label,)),)
     against = f"against {series.kind}"
     found = []
     if rates:

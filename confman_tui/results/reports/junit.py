@@ -26,7 +26,7 @@ from confman_tui.results.model import DrillEnded, ScenarioResult, Series, Thresh
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.tables.series_table import value_words
 from confman_tui.results.thresholds.words import failure_words
-from confman_tui.results.verdict import THRESHOLD_FAILED, verdict_of, word_of
+from confman_tui.results.verdict import THRESHOLD_FAILED, bare_text, verdict_of, word_of
 
 _VERIFICATION = "acknowledged writes are kept"
 _PROGRAM = "confman-tui"
@@ -140,10 +140,9 @@ def _checks(ended: ScenarioResult | DrillEnded) -> list[TestCase]:
             0, _durability(ended.verification, next((one for one in findings if one.check == DURABILITY), None))
         )
     covered = {EXIT_OK, EXIT_THRESHOLD, *[EXIT_UNAVAILABLE] * is_drill}
+    reported = {one.summary for one in findings if one.exit_code}
     for reason in verdict_of(ended).reasons:
-        if reason.code not in covered and not any(
-            one.exit_code and reason.text.endswith(one.summary) for one in findings
-        ):
+        if reason.code not in covered and bare_text(reason) not in reported:
             cases.append(_failed(TestCase(word_of(reason)), reason))
     return cases
 

@@ -16,7 +16,7 @@ from confman_tui.results.statistics.repeats import combined
 from confman_tui.results.store.loader import open_run
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import StoredRun, is_under_way
-from confman_tui.results.verdict import CUT_OFF, Verdict
+from confman_tui.results.verdict import CUT_OFF, Verdict, label_of
 from confman_tui.results.watch_words import watch_headline
 
 _SERIES_FILES = tuple(ending[1:] for ending in ENDINGS)
@@ -40,7 +40,7 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     problems += [one_line(problem, 300) for problem in opened.problems]
     if not (result or drill or series or is_watch) and manifest.complete:
         problems.append("The run's folder holds no results.")
-    kept = Verdict(tuple(ExitReason(figures.exit_code or 0, word, word) for word in figures.reasons))
+    kept = Verdict(tuple(ExitReason(figures.exit_code or 0, label_of(word), word) for word in figures.reasons))
     seen = account.watched.view
     if is_watch and manifest.ended:
         account.extend_to(manifest.ended)

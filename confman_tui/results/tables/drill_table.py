@@ -31,9 +31,8 @@ from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.tables.return_words import unserved_words
 from confman_tui.results.thresholds.words import threshold_line
-from confman_tui.results.verdict import verdict_of
+from confman_tui.results.verdict import bare_text, verdict_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS
-from confman_tui.settings.scenarios import DRILL_NAME
 
 _STEPS = tuple(STEP_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s"))
 """The titles of `SINCE_FAULT`."""
@@ -55,7 +54,7 @@ def drill_table(ended: DrillEnded) -> str:
     lines = finding_lines([ended])
     summaries = {finding.summary for finding in findings_of(ended)}
     for reason in verdict_of(ended).reasons:
-        if (text := reason.text.removeprefix(f"{DRILL_NAME}: ")) not in summaries and reason.code != EXIT_THRESHOLD:
+        if (text := bare_text(reason)) not in summaries and reason.code != EXIT_THRESHOLD:
             lines.append(f"{'✗' if reason.code else '▲'} {one_line(text, 600)}")
     # It goes without saying for a node that we shut down.
     ended_by_us = {one.fault.node for one in ended.rounds if one.fault and one.fault.kind in ENDS_PROCESS}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
+from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_remark
 from confman_tui.load.run_model import CAUSE_WORDS, Cause, NodeOutcome
 from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.formatting import milliseconds, per_cent, rate, seconds, sensible, short_node
@@ -26,8 +27,6 @@ MEASURE_WORDS = {
     "p99_us": "p99 ms",
     "max_us": "max ms",
 }
-PROTOCOL_REMARK = "protocol: "
-"""How the one of `ScenarioResult.remarks` begins that names the protocol."""
 _WORTH_A_NOTE = 0.01
 """The watch's additional load is mentioned from this share of the requests on."""
 
@@ -191,11 +190,17 @@ def watch_line(result: ScenarioResult) -> str:
     return f"{line} (fast polling for {use.alert_s:.1f} s)" if use.alert_s else line
 
 
+def protocol_remarks(results: Sequence[ScenarioResult]) -> list[str]:
+    """Return the remarks of the results that name a protocol, each once."""
+    named = set(map(protocol_remark, ETCD_PROTOCOLS.values()))
+    return list(dict.fromkeys(text for one in results for text in one.remarks if text in named))
+
+
 def store_lines(results: Sequence[ScenarioResult], *, verbose: bool = True) -> list[str]:
     """What limits the results on their system; ``verbose``: also the protocol, and whether the demo cluster fsyncs."""
     lines = list(dict.fromkeys(text for result in results for text in result.remarks))
     if not verbose:
-        return [text for text in lines if not text.startswith(PROTOCOL_REMARK)]
+        return [text for text in lines if text not in protocol_remarks(results)]
     ways = {result.fsync for result in results}
     if False in ways:
         lines.append("demo cluster: acknowledged writes are not fsynced (no --demo-fsync)")

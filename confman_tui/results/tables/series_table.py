@@ -17,6 +17,7 @@ from confman_tui.results.tables.rate_table import rates_metric, trials_table
 from confman_tui.results.tables.run_tables import half_width
 from confman_tui.results.tables.sentences import store_lines
 from confman_tui.results.thresholds.words import threshold_line
+from confman_tui.results.verdict import STOPPED_EARLY
 from confman_tui.settings.values import size_words
 
 _BAR = 14
@@ -142,7 +143,7 @@ def series_table(series: Series, *, verbose: bool = True) -> str:
     for point in series.points:
         for result in point.results:
             # "stopped early" stands in the row and below
-            if note := "; ".join(part for part in result.note.split("; ") if part and part != "stopped early"):
+            if note := "; ".join(part for part in result.note.split("; ") if part and part != STOPPED_EARLY):
                 lines.append(f"{result.name}, {value_words(series.kind, point.value)}: {note}")
     lines += _threshold_lines(series)
     if series.kind is SeriesKind.ENTRIES and verbose:

@@ -27,7 +27,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.thresholds.words import count_words
-from confman_tui.results.verdict import BOUND, in_order, of_load
+from confman_tui.results.verdict import BOUND, in_order, of_load, verdict_of
 from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
 from confman_tui.session.running.conclusion import conclude
 from confman_tui.session.running.drill_rounds import run_rounds
@@ -239,8 +239,7 @@ def with_load(ended: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
     found = of_load(load)
     said = [ended.verdict]
     said += [f"{one.check}: {one.summary}" for one in load.findings if one.check == READS]
-    doubts = [one for one in found if one.code == EXIT_WORKERS or one.word == BOUND]
-    said += [one.text.removeprefix(f"{DRILL_NAME}: ") for one in doubts]
+    said += [one.text for one in verdict_of(load).reasons if one.code == EXIT_WORKERS or one.word == BOUND]
     said += [words] if (words := count_words(load.thresholds)) else []
     return replace(
         ended,

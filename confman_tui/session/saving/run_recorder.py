@@ -37,6 +37,7 @@ from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.results.store.writer import ResultWriter
 from confman_tui.results.thresholds.grammar import Threshold
+from confman_tui.results.verdict import STOPPED_EARLY
 from confman_tui.session.events import (
     ElectionMeasured,
     Event,
@@ -410,7 +411,7 @@ class ScenarioRun:
 
 
 def _note(outcome: RunOutcome, aborted: str) -> str:
-    notes = ["stopped early"] if outcome.stopped_early else []
+    notes = [STOPPED_EARLY] if outcome.stopped_early else []
     if aborted:
         notes.append(aborted)
     if outcome.invalid:

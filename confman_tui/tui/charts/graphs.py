@@ -11,7 +11,7 @@ from confman_tui.results.graphs.model import Axis, Graph, Line, Unit
 from confman_tui.results.graphs.over_time import failure_lines, latency_lines, points_of
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.tui.charts.axis import TimeAxis, clock_words
-from confman_tui.tui.charts.marks import keep_apart, mark_outages
+from confman_tui.tui.charts.marks import keep_apart, mark_outages, term_mark
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, term_role
 from confman_tui.tui.charts.sizing import LEFT, LegendItem, columns_of, legend_of, spec_of
 from confman_tui.tui.charts.spec import GraphSpec, Layer, Mark, label_start
@@ -115,11 +115,7 @@ class TimePlot:
             for begin, end in history.warmups(axis.start, axis.end, axis.now)
         ]
         spec.marks += [
-            Mark(
-                round(change.at - axis.start, 3),
-                "" if change.term is None else f"term {change.term}",
-                term_role(change.term),
-            )
+            term_mark(round(change.at - axis.start, 3), change.term, term_role(change.term))
             for change in history.account.roles.changes(axis.start, axis.end)
         ]
         mark_outages(spec, axis, history, columns)

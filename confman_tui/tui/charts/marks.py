@@ -10,6 +10,13 @@ from confman_tui.tui.charts.spec import Band, GraphSpec, Mark, band_cells, label
 from confman_tui.tui.history.history import History
 
 
+def term_mark(x: float, term: int | None, role: str) -> Mark:
+    """Return the mark of a leader change, labelled with its term if that is known."""
+    if term is None:
+        return Mark(x, "", role)
+    return Mark(x, f"term {term}", role, shorter=(f"term {term}", f"T{term}", str(term)))
+
+
 def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int) -> None:
     """A band for each stretch without leader or writes, with its length inside, or, where it is too narrow for
     that, at the top beside it, behind the term's number if that stands there. One that is too short to count as an
@@ -31,8 +38,10 @@ def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int
         inside = [mark for mark in spec.marks if band.start - 1e-6 <= mark.x <= band.end + axis.span / columns]
         if inside:
             inside[-1].label = f"{inside[-1].label} {words}".strip()
+            inside[-1].shorter = (*(inside[-1].shorter[:-1] or (words,)), words)
         else:
-            spec.marks.append(Mark(round((after - 0.5) * axis.span / columns, 3), words, "alarm", line=False))
+            x = round((after - 0.5) * axis.span / columns, 3)
+            spec.marks.append(Mark(x, words, "alarm", line=False, shorter=(words, words)))
     spec.marks.sort(key=lambda mark: mark.x)
 
 
@@ -42,8 +51,7 @@ def keep_apart(marks: list[Mark], columns: int, span: float) -> None:
     free = columns + 1
     for mark in reversed(marks):
         line = math.floor(mark.x * columns / span + 1e-6)
-        term = mark.label.partition(" ▮")[0]
-        forms = (mark.label, term, term.replace("term ", "T"), mark.label.rpartition(" ")[2])
+        forms = (mark.label, *mark.shorter)
         starts = {form: label_start(Mark(mark.x, form, mark.role, line=mark.line), span, columns) for form in forms}
         fitting = [form for form, start in starts.items() if start + len(form) < free]
         mark.label = next((form for form in fitting[:2] if starts[form] >= line), fitting[0] if fitting else "")

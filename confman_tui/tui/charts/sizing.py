@@ -37,7 +37,9 @@ def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
             spec.x_ticks.insert(0, (round(x.share(value) * spec.x_end, 4), label))
             free = middle - len(label) / 2 - 1
     spec.layers = [layer for line in graph.lines for layer in _layers(line, x, spec)]
-    spec.marks = [Mark(x.share(mark.x) * spec.x_end, mark.text, mark.role) for mark in graph.marks]
+    spec.marks = [
+        Mark(x.share(mark.x) * spec.x_end, mark.text, mark.role, shorter=mark.shorter) for mark in graph.marks
+    ]
     keep_apart(spec.marks, columns, spec.x_end)
     return spec
 

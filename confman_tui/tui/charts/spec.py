@@ -36,6 +36,8 @@ class Mark(msgspec.Struct, array_like=True):
     label: str
     role: str
     line: bool = True
+    shorter: tuple[str, ...] = ()
+    """Labels to use where ``label`` does not fit, the preferred one first."""
 
 
 class Band(msgspec.Struct, array_like=True):

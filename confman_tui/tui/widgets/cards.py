@@ -136,7 +136,9 @@ class NodeCard(Lines):
         if (notice := frame.state.ended_by_itself.get(view.node)) is not None:
             parts.append(Part(clean(notice.word), look.text, 2))
         if done:
-            parts.append(Part(f"⚑ {done}", f"bold {look.warn}", 3, f"⚑ {done.split()[0]}"))
+            kind = frame.state.done_to[self.node].kind
+            short = "losing" if kind is FaultKind.LOSE else DONE[kind]
+            parts.append(Part(f"⚑ {done}", f"bold {look.warn}", 3, f"⚑ {short}"))
         right = []
         if view.state not in FAILED_STATES:
             right = [Part(_cpu(frame, self.node), look.dim, 5)]

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from rich.cells import cell_len
 from textual.content import Content
 
 from confman_tui.results.model import ThresholdResult, ThresholdState
+from confman_tui.results.thresholds.grammar import ThresholdError, parse_saved
 from confman_tui.results.thresholds.words import GLYPHS, STATE_LABELS, present_words
 from confman_tui.tui.colours import Look
 from confman_tui.tui.frame import Frame
@@ -34,8 +36,11 @@ class ThresholdRow(FrameLines):
 
 def _words(one: ThresholdResult) -> str:
     # the scenario is shown elsewhere, and ``abort`` only matters once it ends the run
-    demanded = clean(one.expression, 200).rpartition(": ")[2].removesuffix(" abort")
-    return f"{GLYPHS[one.state]} {demanded}: {present_words(one)}"
+    try:
+        condition = str(replace(parse_saved(one.expression), scenario=None, abort=False))
+    except ThresholdError:  # from an edited recording
+        condition = one.expression
+    return f"{GLYPHS[one.state]} {clean(condition, 200)}: {present_words(one)}"
 
 
 def _style(one: ThresholdResult, look: Look) -> str:

@@ -84,6 +84,9 @@ def test_colour_blind_people_can_distinguish_the_two(dark):
 
 
 def test_a_label_near_the_edge_is_shortened_rather_than_put_beside_the_line_before():
-    marks = [Mark(at, f"term {term} ▮1.28s", "term-0") for at, term in ((12.0, 2), (27.0, 3), (42.0, 4))]
+    marks = [
+        Mark(at, f"term {term} ▮1.28s", "term-0", shorter=(f"term {term}", f"T{term}", "▮1.28s"))
+        for at, term in ((12.0, 2), (27.0, 3), (42.0, 4))
+    ]
     keep_apart(marks, 52, 52.0)
     assert [mark.label for mark in marks] == ["term 2 ▮1.28s", "term 3 ▮1.28s", "term 4"]
