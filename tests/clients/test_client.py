@@ -118,6 +118,8 @@ async def test_api_keys_without_permission_are_reported(demo):
         with pytest.raises(KeyReadOnlyError, match="this key may read but not write"):
             await client.put_entry(leader, "a", "b", "c")
         assert (await client.attempt_put(leader, "a", "b", "c")).outcome is WriteOutcome.REFUSED
+        with pytest.raises(KeyReadOnlyError, match=f"^403 from :{port}: this key may not create or delete namespaces"):
+            await client.put_namespace(leader, "a")
 
 
 async def test_the_api_key_is_in_no_text(demo):

@@ -165,6 +165,7 @@ def test_copied_and_broken_runs_are_left_out_and_named(labelled, capsys):
     assert "old: before the fix, 3 runs" in text
     assert "new: after, 4 runs" in text
     assert f"left out: {runs[0].name}: small-write-10u_summary.json is broken" in text
+    assert "so it is left out" not in " ".join(text.split())
     assert f"left out: {runs[1].name} has no results: its summary is missing" in text
     assert f"{runs[9]} holds no run.json, so the run is left out" in err
     assert f"{runs[2].name} (copy) is a copy of another run" in err
