@@ -1,7 +1,10 @@
 """Real Consul servers that name their leader but don't work, and voters that a token may not list."""
 
+import json
+import shutil
 import uuid
 from contextlib import suppress
+from pathlib import Path
 
 import httpx
 import pytest
@@ -10,6 +13,7 @@ from tests.support.consul import consul_cluster
 from tests.support.hanging_disk import hanging
 from tests.support.health import status_of
 from tests.support.program import run
+from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.consul
@@ -40,3 +44,27 @@ def test_voters_are_counted_without_the_permission_to_list_them(tmp_path):
         wait_for(lambda: cluster.http.get(f"{follower}/v1/agent/self", headers={"X-Consul-Token": token}).is_success)
         done = run(["status", "--nodes", f"{leader},{follower}"], tmp_path, CONFMAN_BENCH_API_KEY=token)
     assert done.stdout.startswith("healthy: 2 of 3 voters up, 1 not observed"), done.stdout + done.stderr
+
+
+def test_a_server_recovered_alone_contradicts_the_one_left_without_a_quorum(tmp_path):
+    with consul_cluster() as cluster:
+        rogue, dead = cluster.leader(), cluster.followers()[0]
+        rogue.kill()
+        dead.kill()
+        config = json.loads(rogue.config_file.read_text())
+        # With other ports and no memory of the gossip pool, the halves don't find each other again.
+        config["ports"] |= {"server": server_port(), "serf_lan": server_port()}
+        rogue.config_file.write_text(json.dumps({**config, "retry_join": []}))
+        data = Path(config["data_dir"])
+        shutil.rmtree(data / "serf")
+        peer = {"id": (data / "node-id").read_text(), "address": f"127.0.0.1:{config['ports']['server']}"}
+        (data / "raft/peers.json").write_text(json.dumps([peer]))
+        rogue.start()
+
+        def serves():
+            with suppress(httpx.HTTPError):
+                return cluster.http.put(f"{rogue.url}/v1/kv/app").is_success
+
+        wait_for(serves)
+        code, status = status_of(cluster.urls, tmp_path)
+    assert (code, status["findings"][0]["kind"]) == (14, "members_disagree"), status
