@@ -6,19 +6,23 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui import __version__
+from confman_tui import __version__, docs
 from confman_tui.core.errors import EXIT_CODES, EXIT_ORDER
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
+from confman_tui.settings.help import help_text
 from confman_tui.settings.options import SETTINGS
+from confman_tui.settings.setting import DOCS, SUBCOMMANDS
 from confman_tui.tui.keys.table import ACTIONS, display
 
 TOP = Path(__file__).parent.parent
 PAGES = {
     path.relative_to(TOP).as_posix(): path.read_text(encoding="utf-8")
-    for path in (TOP / "README.md", *sorted((TOP / ".github").glob("*.md")), TOP / "tests/benchmarks/README.md")
+    for pattern in ("README.md", "confman_tui/docs/*.md", ".github/*.md", "tests/benchmarks/README.md")
+    for path in sorted(TOP.glob(pattern))
 }
 README = PAGES["README.md"]
+MANUAL = {Path(page).stem: text for page, text in PAGES.items() if page.startswith("confman_tui/")}
 FENCED = re.compile(r"^ *```\w*\n(.*?)^ *```$", flags=re.DOTALL | re.MULTILINE)
 
 
@@ -30,20 +34,37 @@ def shell_lines():
 
 
 def test_every_key_is_named():
-    named = set(re.findall(r"`([^`]+)`", PAGES[".github/KEYS.md"])) | set("123456")
+    named = set(re.findall(r"`([^`]+)`", FENCED.sub("", MANUAL["dashboard"]))) | set("123456")
     wanted = {display(action.key).replace("−", "-") for action in ACTIONS}
     assert wanted | {"tab", "enter", "home", "end", "pgup", "pgdn", "↑", "↓"} <= named
 
 
 def test_every_exit_code_has_its_row():
-    rows = re.findall(r"^\| (\d+) \|", PAGES[".github/EXIT-CODES.md"], flags=re.MULTILINE)
+    exit_codes = MANUAL["commands"].partition("## Exit codes")[2]
+    rows = re.findall(r"^\| (\d+) \|", exit_codes, flags=re.MULTILINE)
     assert set(EXIT_CODES) == {int(code) for code in rows}
-    assert ", ".join(map(str, EXIT_ORDER)) in PAGES[".github/EXIT-CODES.md"]
+    assert ", ".join(map(str, EXIT_ORDER)) in " ".join(exit_codes.split())
 
 
 def test_every_page_is_in_the_readme():
     listed = re.findall(r"^\| \[[^]]+\]\(([^)]+)\)", README, flags=re.MULTILINE)
-    assert sorted(["README.md", *listed]) == sorted(PAGES)
+    assert sorted(["README.md", "confman_tui/docs/index.md", *listed]) == sorted(PAGES)
+
+
+def test_every_page_is_a_topic_as_the_readme_lists_it():
+    assert sorted(docs.topics()) == sorted(MANUAL)
+    assert all(row in README.replace("confman_tui/docs/", "") for row in re.findall(r"^\| \[.*", MANUAL["index"], re.M))
+
+
+@pytest.mark.parametrize("topic", MANUAL)
+def test_an_installed_page_links_only_to_installed_pages_and_the_web(topic):
+    assert re.findall(r"\]\((?!https://)[^)]*\)", FENCED.sub("", docs.plain_text(topic))) == []
+
+
+@pytest.mark.parametrize("command", [command for command in SUBCOMMANDS if command != DOCS])
+def test_the_help_of_a_command_names_a_page_that_has_it(command):
+    (topic,) = re.findall(r"confman-tui docs (\w+)", help_text(command))
+    assert re.search(rf"(`|confman-tui ){command}\b", MANUAL[topic])
 
 
 def test_the_changelog_begins_with_this_version():
@@ -59,13 +80,14 @@ def test_every_flag_named_exists(page):
     # of pytest, of Locust and of the benchmarks
     foreign = {"--linters", "--hypothesis-profile", "--snapshot-update", "--host", "--quick", "--warm", "--rounds"}
     foreign |= {"--name", "--grace-period", "--enable-grpc-gateway", "--listen-client-http-urls"}  # etcd, kubectl
+    foreign |= {"--force-new-cluster"}
     assert named <= {flag for setting in SETTINGS for flag in (setting.flag, setting.alias)} | others | foreign
 
 
 @pytest.mark.parametrize("line", shell_lines())
 def test_a_line_that_may_be_copied_is_one(line, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    for name, text in re.findall(r"as `(\w+\.toml)`.*?```toml\n(.*?)```", PAGES[".github/HOWTO.md"], flags=re.DOTALL):
+    for name, text in re.findall(r"as `(\w+\.toml)`.*?```toml\n(.*?)```", MANUAL["howto"], flags=re.DOTALL):
         Path(name).write_text(text, encoding="utf-8")
     Path("shop.py").touch()
     line = line.replace("$NODES", "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3")

@@ -23,10 +23,10 @@ def test_flags_and_threshold_metrics_are_current(page):
 
 
 def test_every_group_of_flags_has_its_table():
-    assert list(blocks_of((MANUAL / "FLAGS.md").read_text(encoding="utf-8"), "flags")) == list(flags.GROUPS)
+    assert list(blocks_of((MANUAL / "settings.md").read_text(encoding="utf-8"), "flags")) == list(flags.GROUPS)
 
 
-@pytest.mark.parametrize(("page", "values"), [("JSON", FactKind), ("FILES", NodeState), ("METRICS", Cause)])
+@pytest.mark.parametrize(("page", "values"), [("formats", FactKind), ("formats", NodeState), ("metrics", Cause)])
 def test_every_event_state_and_cause_is_named(page, values):
     text = (MANUAL / f"{page}.md").read_text(encoding="utf-8")
     assert [value for value in values if f"`{value}`" not in text] == []

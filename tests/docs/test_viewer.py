@@ -1,7 +1,10 @@
 """The manual's viewer, on its own and over the dashboard."""
 
+import re
+
 import pytest
 
+from confman_tui import docs
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.screens.manual import ManualApp, ManualScreen
 from confman_tui.tui.textual_hacks import shown_rows
@@ -68,3 +71,19 @@ async def test_the_manual_does_not_open_while_it_would_slow_the_load(tmp_path):
         await board.press("question_mark", "d")
         assert isinstance(board.app.screen, HelpDialog)
         assert "confman-tui docs" in board.toasts()[-1]
+
+
+async def test_the_viewer_shows_every_page_and_finds_every_linked_section():
+    anchors = {topic: set() for topic in docs.topics()}
+    for topic in anchors:
+        for page, anchor in re.findall(r"\]\((?:([a-z]+)\.md)?#([\w-]+)\)", docs.read_page(topic)):
+            anchors[page or topic].add(anchor)
+    app = ManualApp("index")
+    app.animation_level = "none"
+    async with app.run_test(size=(120, 40)):
+        viewer = app.screen.viewer
+        for topic, wanted in anchors.items():
+            await viewer.go(topic)
+            await shown(app, docs.read_page(topic).partition("\n")[0].removeprefix("# "))
+            assert [anchor for anchor in wanted if not viewer.document.goto_anchor(anchor)] == [], topic
+    assert app.crash is None

@@ -20,7 +20,7 @@ from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
 
-MANUAL = Path(__file__).parents[2] / ".github/API.md"
+MANUAL = Path(__file__).parents[2] / "confman_tui/docs/api.md"
 KEY = {"X-Api-Key": "confman_dev_abc123"}
 LONG_RUN = """
 import sys

@@ -21,7 +21,7 @@ from tests.support.tls_cluster import tls_cluster
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
-PAGE = (Path(__file__).parents[2] / ".github/LOCUSTFILES.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[2] / "confman_tui/docs/locustfiles.md").read_text(encoding="utf-8")
 EXAMPLE = re.search(r"```python\n(.*?)```", PAGE, flags=re.DOTALL)[1]
 LONG_S = 180
 HEAD = "import os, time\nfrom locust import *\n"

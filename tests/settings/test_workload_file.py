@@ -24,7 +24,7 @@ def test_the_sample_of_the_manual():
         "70 % get, 2 % put, 20 % overwrite, 3 % delete, 5 % list; 2,000 keys, zipfian; "
         "values 90 % 256 B, 10 % 4,096 B; lists of 50; think time 10 to 50 ms"
     )
-    page = (Path(__file__).parents[2] / ".github/WORKLOADS.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[2] / "confman_tui/docs/workloads.md").read_text(encoding="utf-8")
     assert SAMPLE.read_text() in page
     assert all(f"| `{field}` |" in page for field in FIELDS.keys() - {"operations"})
 

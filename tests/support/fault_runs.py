@@ -6,7 +6,7 @@ from pathlib import Path
 
 from tests.support import program
 
-PAGE = (Path(__file__).parents[2] / ".github/ELECTIONS.md").read_text()
+PAGE = (Path(__file__).parents[2] / "confman_tui/docs/faults.md").read_text()
 ROLLING = ["drill", "--fault", "rolling-restart"]
 
 

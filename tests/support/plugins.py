@@ -11,7 +11,7 @@ from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-PAGE = next(Path(__file__).parents[2].rglob(".github/**/PLUGINS.md"))
+PAGE = Path(__file__).parents[2] / "confman_tui/docs/plugins.md"
 EXAMPLE = re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), flags=re.DOTALL)[0]
 
 MINIMAL = """

@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 
-MANUAL = Path(__file__).parents[3] / ".github"
+MANUAL = Path(__file__).parents[3] / "confman_tui/docs"
 
 
 def _pattern(kind: str) -> re.Pattern[str]:

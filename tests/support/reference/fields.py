@@ -11,7 +11,7 @@ from confman_tui.load.run_model import Cause
 from confman_tui.settings.options import SETTINGS
 from tests.support.reference.blocks import MANUAL, blocks_of, replace_blocks, rows_of, table
 
-PAGES = (MANUAL / "JSON.md", MANUAL / "FILES.md")
+PAGES = (MANUAL / "formats.md",)
 
 OBJECTS = {
     "result": {"scenarios": "scenario", "series": "series"},

@@ -8,7 +8,7 @@ from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.setting import BENCH, EVERY_COMMAND, MAKES_LOAD, SUBCOMMANDS, Setting
 from tests.support.reference.blocks import MANUAL, replace_blocks, table
 
-PAGES = (MANUAL / "FLAGS.md", MANUAL / "METRICS.md")
+PAGES = (MANUAL / "settings.md", MANUAL / "metrics.md")
 GROUPS = {name: tuple(settings) for name, settings in groupby(SETTINGS, key=lambda setting: setting.group)}
 
 
