@@ -90,10 +90,7 @@ def main(argv: Sequence[str] | None = None) -> int:
 
 
 def make_demo(settings: Settings) -> DemoCluster | EtcdCluster:
-    """Create the demo cluster from the settings, without starting it; raises UsageError.
-
-    The front ends get this function: no other module depends on the demo cluster, and it is only imported if needed.
-    """
+    """Create the demo cluster without starting it; raises UsageError. Only this function imports it, on demand."""
     ports: Sequence[int] | Literal["auto"] | None = "auto" if settings.demo_ports == () else settings.demo_ports
     common = (settings.demo_nodes, ports, settings.demo_election_timeout_ms, settings.demo_data)
     heartbeat_ms, rtt_ms = settings.demo_heartbeat_ms, settings.demo_rtt_ms
@@ -187,7 +184,7 @@ def _show_manual(topic: str) -> int:
 
 
 def _answer(settings: Settings) -> int:
-    """Run a command on kept runs, and print its result."""
+    """Run a command on saved runs, and print its result."""
     answer: Callable[[Settings], tuple[str, int]]
     if settings.command == RUNS:
         from confman_tui.results.store.commands import run_runs as answer
@@ -207,7 +204,7 @@ def _answer(settings: Settings) -> int:
 
 
 def _check_keys(resolved: Resolved) -> None:
-    """Check the table ``[keys]`` as the screen does; raises UsageError."""
+    """Check the ``[keys]`` table as the TUI does; raises UsageError."""
     if resolved.settings.keys:
         from confman_tui.tui.keys.keymap import check_keymap
         from confman_tui.tui.keys.table import binding_ids
@@ -217,7 +214,6 @@ def _check_keys(resolved: Resolved) -> None:
 
 
 def _check_thresholds(resolved: Resolved) -> None:
-    """Check the thresholds; raises UsageError."""
     if resolved.settings.thresholds and resolved.settings.command in WATCHES:
         from confman_tui.results.thresholds.asked import check
 

@@ -1,7 +1,6 @@
-"""The front end without a screen: prints the session's events on stderr and the results on stdout.
+"""The headless front end: prints the session's events on stderr and the results on stdout.
 
 Progress is a bar on a terminal and plain lines otherwise, so that a CI log stays readable.
-`confman_tui.session.event_text` words all other events.
 """
 
 from __future__ import annotations
@@ -66,7 +65,7 @@ QUIET_PHASES = {Phase.IDLE, Phase.RUNNING, Phase.CLOSED}
 """Phases without a line of their own, since the lines around them are enough."""
 
 TOPIC_WORDS = {Topic.CLUSTER: "cluster: ", Topic.FAULTS: "fault: ", Topic.RUNS: ""}
-"""The prefix of a line; for a problem it names the level."""
+"""A problem's prefix is its level instead."""
 
 UNITS = {
     Phase.GATHERING: " workers",
@@ -75,10 +74,9 @@ UNITS = {
     Phase.FINDING: " s",
     Phase.WAITING: " s",
 }
-"""The unit in which an activity's progress is counted; cleaning counts steps."""
+"""Cleaning has no unit: it counts steps."""
 
 WARMING = "warming up"
-"""The name of the seconds before a run's measurement."""
 
 
 def _clock(seconds: float) -> str:
@@ -93,7 +91,6 @@ class Printer:
         self._bar = stream.isatty()
         self._bar_shown = False
         self._printed_at: dict[str, float] = {}
-        """When each activity last had a line."""
         self._running: ScenarioStarted | None = None
         self._elections: set[float] = set()
         """Origins of the elections that already have a line."""
@@ -110,7 +107,6 @@ class Printer:
             self._bar_shown = False
 
     def result(self, output: CommandOutput, *, as_json: bool) -> None:
-        """Print a command's result on stdout."""
         if text := json.dumps(output.document(), indent=2) if as_json else output.summary():
             write_result(text)
 
@@ -125,7 +121,6 @@ class Printer:
             self._stream.flush()
 
     def __call__(self, event: Event) -> None:
-        """Print the event, if it is of use in a log."""
         match event:
             case PhaseChanged(phase=phase, detail=detail):
                 if phase not in QUIET_PHASES:
@@ -162,7 +157,7 @@ class Printer:
             return EventLine(line.at, line.glyph, f"{line.text}; `confman-tui clean` removes them", line.topic)
         return line
 
-    # -- what moves
+    # -- progress
 
     def _progress_made(self, event: ProgressMade) -> None:
         tail = f"{event.done}/{event.total}{UNITS.get(event.activity, '')}"
@@ -200,8 +195,7 @@ def _is_problem(event: Event, line: EventLine) -> bool:
 
 @contextmanager
 def _signals(session: Session, printer: Printer) -> Iterator[asyncio.Event]:
-    """Within this context, the first signal stops the work in order, the second ends the program at once. Returns the
-    event that the first one sets."""
+    """Stop gracefully on the first signal and exit at once on the second. Yields an event set by the first."""
     loop = asyncio.get_running_loop()
     asked = asyncio.Event()
 
@@ -311,7 +305,7 @@ def run_headless(settings: Settings, make_demo: MakeDemo, printer: Printer | Non
 
 
 def run_sweep(settings: Settings, make_demo: MakeDemo) -> int:
-    """Run the sweep over numbers of entries and print its table (or JSON). Returns the exit code."""
+    """Run the sweep over key counts and print its table (or JSON). Returns the exit code."""
     return _run_measurement(settings, make_demo, run_session_sweep, None)
 
 
@@ -349,17 +343,15 @@ class JsonLines(Printer):
     def __init__(self) -> None:
         super().__init__(sys.stderr)
         self.unread = asyncio.Event()
-        """Set when nobody reads the lines any more."""
+        """Set when the output can't be written any more."""
         self.error: OSError | None = None
-        """Why they can't be written, unless their reader has left."""
+        """The write error; None if the reader merely closed the pipe."""
 
     def __call__(self, event: Event) -> None:
-        """Print the event, if it is news."""
         for line in watch_lines_of(event, now()):
             self.write(line)
 
     def write(self, line: dict[str, Any]) -> None:
-        """Print one object."""
         try:
             print(json.dumps(line), flush=True)
         except OSError as error:
@@ -389,10 +381,9 @@ def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
 
 
 class WarningsOnly(Printer):
-    """Prints no progress."""
+    """Prints only warnings and errors."""
 
     def __call__(self, event: Event) -> None:
-        """Print the event if it is a warning or an error."""
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
             super().__call__(event)
 

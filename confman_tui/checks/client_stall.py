@@ -11,7 +11,7 @@ CHECK = "client stall"
 
 
 class ClientStall(NamedTuple):
-    """The longest wait in some period."""
+    """The longest time that a user went without a successful request in some period."""
 
     seconds: float
     users: int
@@ -22,7 +22,7 @@ class ClientStall(NamedTuple):
 
     @property
     def amount(self) -> str:
-        """``7.02 s (10 users)``."""
+        """The stall as text, such as ``7.02 s (10 users)``."""
         users = f" ({self.users:,} user{'s' * (self.users != 1)})" if self.users else ""
         return f"{self.seconds:.2f} s{users}"
 
@@ -32,20 +32,18 @@ class HasStall(Protocol):
 
     @property
     def client_stall_s(self) -> float | None:
-        """None if it was not measured."""
+        """None if no stall was measured."""
 
     @property
-    def stalled_users(self) -> int:
-        """See `ClientStall.users`."""
+    def stalled_users(self) -> int: ...
 
 
 def worst_stall(parts: Iterable[HasStall]) -> ClientStall | None:
-    """The longest stall of these; None if none was measured."""
+    """Return the longest stall, or None if none was measured."""
     stalls = (ClientStall(part.client_stall_s, part.stalled_users) for part in parts if part.client_stall_s is not None)
     return max(stalls, default=None)
 
 
 def stall_finding(stall: ClientStall) -> Finding:
-    """A warning if any user was hit."""
     status = Status.WARNING if stall.users else Status.PASSED
     return Finding(CHECK, status, stall.amount, metrics={"max_s": stall.seconds, "users": stall.users})

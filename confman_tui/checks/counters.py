@@ -36,18 +36,20 @@ _OUTCOME_WORDS = {
 
 
 def counter_text(value: int, filler: str) -> str:
-    """A counter's value, as long as the filler."""
+    """Format a count as a value of the same length as ``filler``."""
     return f"{value:0{_DIGITS}d}{filler[_DIGITS:]}"
 
 
 def count_in(text: str) -> int:
-    """The count in a `counter_text`. Any other text has lost its count, which is then 0."""
+    """Return the count in a `counter_text`, or 0 for any other text."""
     return int(text[:_DIGITS]) if text[:_DIGITS].isdecimal() else 0
 
 
 async def read_counters(client: ConfmanClient, requests: LeaderRequests, keys: KeySpace) -> list[Operation]:
-    """The final values, read linearizably: a get for each counter that exists, then a list that marks them as complete.
-    Empty if they could not be read."""
+    """Read the final counts linearizably; return an empty list if that fails.
+
+    The result has a get for each existing counter, then a list operation that marks the gets as complete.
+    """
     namespace, ok = keys.namespaces.counters, WriteOutcome.ACKNOWLEDGED
 
     async def read(node: str) -> list[Operation]:
@@ -75,20 +77,20 @@ class _CountSet:
         return bool(self._blocks[key, value >> 10] >> (value & 1023) & 1)
 
     def add(self, key: str, value: int) -> bool:
-        """Returns whether it is new."""
+        """Add the pair, and return whether it is new."""
         new = not self.has(key, value)
         self._blocks[key, value >> 10] |= 1 << (value & 1023)
         return new
 
 
 class _Tally:
-    """One pass over the swaps. ``finals`` is None if the final values are not known."""
+    """Counts lost and doubled updates in one pass over the swaps. ``finals`` is None if the final counts are
+    unknown."""
 
     def __init__(self, history: RunHistory, finals: Mapping[str, int] | None) -> None:
         self.outcomes = Counter[WriteOutcome]()
         self.lost = 0
         self.first: tuple[str, int, str] | None = None
-        """Counter, count and description of the first violation."""
         won, explained, unexplained = _CountSet(), _CountSet(), Counter(finals or {})
         for swap in history.log.of(Kind.CAS):
             self.outcomes[swap.outcome] += 1
@@ -111,7 +113,7 @@ class _Tally:
 
 
 def check_counters(history: RunHistory) -> Finding | None:
-    """Fails for a lost or doubled update. Inconclusive without the final values, or without a successful swap."""
+    """Fail for a lost or doubled update. The check is inconclusive without final counts or a successful swap."""
     if (any_swap := next(history.log.of(Kind.CAS), None)) is None:
         return None
     reads = list(history.log.of(Kind.GET, Kind.LIST, namespace=any_swap.namespace))
@@ -136,7 +138,7 @@ def check_counters(history: RunHistory) -> Finding | None:
 
 
 def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:
-    """The swaps that wrote this count or its neighbours, and the faults from then on."""
+    """Return the swaps that wrote this count or its neighbours, and the faults from then on."""
     near = (swap for swap in history.log.of(Kind.CAS) if swap.key == key and abs(swap.value - value) <= 1)
     swaps = nsmallest(_MAX_BARS, near, key=lambda swap: (not (swap.ok and swap.value == value), swap.value != value))
     notes = [f"{key}: the swap from {value - 1:,} to {value:,} {why}."]

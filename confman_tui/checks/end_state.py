@@ -17,13 +17,11 @@ UNRECOVERED_S = 2.0
 def member_problems(
     health: ClusterHealth, view: ClusterView, began: float, faulted: Collection[str] = (), *, disturbed: bool = False
 ) -> Iterator[tuple[str, str]]:
-    """Yield a short reason and a sentence for each contradiction, and for each member that is known not to work.
+    """Yield a short reason and a sentence for each contradiction, and for each member known not to work.
 
-    Args:
-        began: when the load began.
-        faulted: the endpoints that the finding on faults covers.
-        disturbed: whether our faults may have kept other members from serving. These then count only if they are down,
-            or have failed since before the load.
+    ``began`` is the load's start, and ``faulted`` are the endpoints that the finding on faults covers. ``disturbed``
+    says that our faults may have kept other members from serving; those then count only if they are down, or have
+    failed since before the load.
     """
     yield from (("members contradict each other", finding.text) for finding in health.contradictions)
     nodes = {node.node: node for node in view.nodes}
@@ -55,12 +53,10 @@ def gray_failures(record: HealthRecord) -> Iterator[tuple[str, str]]:
 def end_state_finding(
     down: Sequence[str], open_outage_s: float, members: Sequence[tuple[str, str]] = ()
 ) -> Finding | None:
-    """A warning that shows in the verdict; None if there is nothing to say.
+    """Return a warning for the verdict, or None if the run ended well.
 
-    Args:
-        down: the nodes that are down and that the finding on faults does not name.
-        open_outage_s: for how long no write had been accepted when the load ended.
-        members: see `member_problems`.
+    ``down`` omits the nodes that the finding on faults names. ``open_outage_s`` is the write downtime that still lasted
+    when the load ended. ``members`` comes from `member_problems`.
     """
     problems = list(dict.fromkeys([*(("node down", f"{node} is down") for node in down), *members]))
     if open_outage_s >= UNRECOVERED_S:

@@ -1,4 +1,4 @@
-"""The faults around a moment, for evidence."""
+"""Describes the faults around a moment, for a check's evidence."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ from confman_tui.history.finding import Bar
 
 
 def host(node: str) -> str:
-    """A node's base URL without its scheme."""
+    """Return a node's base URL without its scheme."""
     return node.rpartition("://")[2]
 
 
 def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:
-    """The last few faults and recoveries within a period."""
+    """Return bars for the last four faults and recoveries within a period."""
     return [Bar(fault.node, fault.at, fault.at, str(fault.kind)) for fault in faults if start <= fault.at <= end][-4:]
 
 
 def after_fault(faults: Sequence[Fault], at: float) -> str:
-    """A clause that places a moment after the latest fault or recovery; empty if there was none."""
+    """Return a clause that places a moment after the latest fault or recovery; empty if there was none."""
     latest = next((fault for fault in reversed(faults) if fault.at <= at), None)
     return f", {at - latest.at:.2f} s after {latest.kind} {host(latest.node)}" if latest else ""

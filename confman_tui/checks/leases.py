@@ -46,9 +46,9 @@ class _Lease:
     promise: Operation
     """The last acknowledged grant or renewal."""
     denial: Operation | None = None
-    """The first renewal since then that reported it gone."""
+    """The first later renewal that reported the lease gone."""
     failed: int = 0
-    """Failed renewals since then."""
+    """The number of failed renewals since the last acknowledged one."""
 
     @property
     def covered_until(self) -> float:
@@ -61,20 +61,19 @@ class LeaseAudit:
     def __init__(self) -> None:
         self.expected = self.granted = self.failed = self.ttl_s = 0
         self.longest_gap_s = 0.0
-        """Between two acknowledged renewals of one lease."""
+        """The longest time between two acknowledged renewals of one lease."""
         self.latencies = Counter[int]()
-        """Of acknowledged renewals, in units of 10 µs."""
+        """A histogram of acknowledged renewals' latencies, in units of 10 µs."""
         self.lost: dict[Ending, list[_Lease]] = {ending: [] for ending in Ending}
         self.settled: set[int] = set()
-        """Holders whose lease's fate is known after the run."""
+        """The holders whose lease's final state is known."""
         self._held: dict[str, _Lease] = {}
 
     def alive(self, at: float) -> int:
-        """How many leases a renewal covers at this moment."""
+        """Return how many leases a renewal covers at this moment."""
         return sum(lease.denial is None and lease.covered_until > at for lease in self._held.values())
 
     def take(self, operation: Operation) -> None:
-        """Take the next operation."""
         lease = self._held.get(operation.key)
         if is_announcement(operation):
             self.expected = operation.value
@@ -116,7 +115,7 @@ class LeaseAudit:
 
 
 def check_leases(history: RunHistory) -> Finding | None:
-    """The finding about a run's leases or sessions; None if it had none."""
+    """Return the finding on a run's leases or sessions, or None if it had none."""
     audit = LeaseAudit()
     for operation in history.log.of(*LEASE_KINDS):
         audit.take(operation)
@@ -159,7 +158,7 @@ def check_leases(history: RunHistory) -> Finding | None:
 
 
 def _evidence(audit: LeaseAudit, history: RunHistory) -> Evidence:
-    """The first few leases that were lost in the worst way."""
+    """Show the first few leases of the worst kind of loss."""
     ending = next((ending for ending in Ending if audit.lost[ending]), None)
     if ending is None:
         return Evidence()

@@ -14,7 +14,7 @@ from confman_tui.history.register import apply, history_of
 
 CHECK = "linearizability"
 _STEPS_PER_OPERATION = 10
-"""What each register may use beyond the shared `MOST_STEPS`, so that a hard one hides no violation in an easy one."""
+"""Each register's allowance beyond the shared `MAX_STEPS`, so that a hard register hides no violation in another."""
 
 
 def check_linearizable(parsed: ParsedHistory) -> Finding:

@@ -1,4 +1,4 @@
-"""Where all operations arrive: from users, workers, the probe and the registers."""
+"""Records all operations: those of users, workers, the probe and the registers."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class HistoryRecorder:
         self.slow: deque[SlowWrite] = deque(maxlen=_SLOW_KEPT)
         """The load's latest writes that took longer than `STUCK_S`."""
         self.on_writes: Callable[[list[Operation]], None] = lambda writes: None
-        """Gets all writes, whatever their outcome, on any thread."""
+        """Called on any thread with each batch of writes, whatever their outcome."""
         self._times = times
         self._log = OperationLog()
         self._queue: deque[Operation] = deque()
@@ -60,13 +60,13 @@ class HistoryRecorder:
             self._log.extend([operation])
 
     def drain(self, now: float) -> Drained:
-        """See `WriteStream.drain`."""
+        """Flush the queue, and return the result of `WriteStream.drain`."""
         self.settle(wait=True)
         return self.stream.drain(now)
 
     def settle(self, *, wait: bool = False) -> None:
-        """Empty the queue. The load calls this on its own thread several times a second: two busy threads would keep
-        passing the interpreter's lock to each other, at twice the cost."""
+        """Process the queued operations. The load calls this on its own thread several times a second, because two busy
+        threads would keep passing the GIL to each other, at twice the cost."""
         if self._lock.acquire(blocking=wait):
             try:
                 take, probe = self._queue.popleft, Kind.PROBE

@@ -22,6 +22,6 @@ CHECKS: tuple[Check, ...] = (
 
 
 def run_checks(history: RunHistory) -> list[Finding]:
-    """The findings of all checks that apply, with their evidence on the run's time axis."""
+    """Return the findings of all checks that apply, with their evidence on the run's time axis."""
     found = [finding for check in CHECKS if (finding := check(history)) is not None]
     return [finding.timed_from(history.started) for finding in found]

@@ -18,7 +18,7 @@ class RunHistory:
     """The injected faults and what undid them, in order."""
     started: float = 0.0
     ended: float = 0.0
-    """Of the load, warm-up included, in seconds since the epoch."""
+    """Start and end of the load, warm-up included, in seconds since the epoch."""
     system: str = ""
     """``confman``, ``etcd`` or ``consul``: they promise different things."""
     leaders_lost: Sequence[tuple[float, str]] = ()

@@ -1,8 +1,7 @@
-"""Finds the writes that an election left hanging: without an answer for long after others passed again. Pure: times are
-arguments.
+"""Finds the writes that an election left stalled long after other writes succeeded again. Pure.
 
-A follower that takes writes keeps those that it passed on to the dead leader until it gives them up: on etcd 7 s, while
-the new leader serves after one or two.
+A follower holds the writes that it forwarded to the dead leader until they time out: 7 s on etcd, while the new leader
+serves after one or two.
 """
 
 from __future__ import annotations
@@ -13,21 +12,21 @@ from dataclasses import replace
 from confman_tui.cluster.elections import Election
 
 STUCK_S = 1.0
-"""For so long after the first acknowledged write, a write must have been without an answer."""
+"""A write is stalled if it still has no response this long after the first acknowledged write."""
 _QUIET_S = 1.0
-"""They end one after another; when none has for this long, they are reported."""
+"""Stalled writes end one after another; they are reported once none has ended for this long."""
 _LONGEST_S = 130.0
-"""The longest time-out of a request, and some more."""
+"""The longest request timeout, plus a margin."""
 
 SlowWrite = tuple[float, float, str]
-"""When it was sent and ended, and at which node."""
+"""A write's start time, end time and node."""
 
 
 class StuckWrites:
-    """Adds them to elections. They may end after the election's other figures are known."""
+    """Adds stalled writes to elections. Such writes may end after the election's other metrics are known."""
 
     def __init__(self, slow: Collection[SlowWrite]) -> None:
-        """``slow``: the latest writes that took longer than `STUCK_S`, whatever became of them."""
+        """``slow`` holds the latest writes that took longer than `STALL_THRESHOLD_S`, whatever their outcome."""
         self._slow = slow
         self._waiting: dict[float, Election] = {}
         """The latest elections, by origin."""
@@ -35,7 +34,7 @@ class StuckWrites:
         """Set when no write is in flight any more: nothing is left to wait for."""
 
     def counted(self, election: Election) -> Election:
-        """The same election with those that have ended so far."""
+        """Return the election with the stalled writes that have ended so far."""
         if election.first_write_s is None:
             return election
         again = election.origin + election.first_write_s
@@ -48,7 +47,7 @@ class StuckWrites:
         return election
 
     def late(self, now: float) -> tuple[Election, ...]:
-        """The elections with more of them than `counted` returned last."""
+        """Return the elections that have gained stalled writes since they were last returned."""
         found = []
         newest = max((ended for _, ended, _ in tuple(self._slow)), default=now)
         for known in tuple(self._waiting.values()):

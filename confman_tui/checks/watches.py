@@ -25,15 +25,15 @@ _VIOLATIONS = {
     "out_of_order": "out of order",
     "wrong": "with a wrong value",
 }
-"""Their names in JSON, and in sentences."""
+"""The wording of each violation, by its name in JSON."""
 
 
 class WatchTimes:
-    """Latencies and silences, one operation at a time: live, and again over the saved history."""
+    """Measures event latencies and silences, one operation at a time: live, and again over the saved history."""
 
     def __init__(self) -> None:
         self.latencies: defaultdict[str, Counter[int]] = defaultdict(Counter)
-        """In units of 10 µs: by member, and of all events under the empty name."""
+        """Histograms in units of 10 µs: by member, and of all events under the empty name."""
         self.silence = Bar("", 0.0, 0.0, "no events")
         """The longest time between two events of a watcher, with the member that fell silent."""
         self._opened: dict[int, float] = {}
@@ -41,7 +41,7 @@ class WatchTimes:
         self._last: dict[int, Operation] = {}
 
     def take(self, operation: Operation) -> float | None:
-        """Take the next operation. Returns the latency in seconds if it is an event that counts for its member."""
+        """Add an operation. Return its latency in seconds if it is an event that counts for its member."""
         if operation.kind is Kind.WATCH_OPEN:
             self._opened[operation.client] = operation.start
         elif operation.kind is Kind.WATCH_PUT and not operation.ok:
@@ -58,7 +58,7 @@ class WatchTimes:
         return latency
 
     def longest_silence_s(self, until: float) -> float:
-        """Including silences that still last at this moment."""
+        """Return the longest silence, including silences that still last at ``until``."""
         for last in self._last.values():
             self._extend(last, until)
         return self.silence.end - self.silence.start
@@ -70,13 +70,13 @@ class WatchTimes:
 
 @dataclass(slots=True)
 class _Position:
-    """How far one watcher has come."""
+    """One watcher's position in the sequence of revisions."""
 
     revision: int
     gaps: list[tuple[int, Operation]] = field(default_factory=list)
-    """Where it skipped changes: the revision before the gap, and the event after it."""
+    """For each gap in the watcher's events: the revision before the gap, and the event after it."""
     late: set[int] = field(default_factory=set)
-    """Skipped revisions that came after all."""
+    """Skipped revisions that arrived later."""
 
 
 class _Delivery:
@@ -154,7 +154,7 @@ class _Delivery:
                 self._violation("missing", event, text, len(missing))
 
     def _between(self, low: int, high: int) -> range:
-        """Indexes of the known revisions strictly between two."""
+        """Return the indexes of the known revisions strictly between ``low`` and ``high``."""
         return range(bisect_right(self._revisions, low), bisect_left(self._revisions, high))
 
     def _violation(self, kind: str, event: Operation, text: str, count: int = 1) -> None:
@@ -164,7 +164,7 @@ class _Delivery:
 
 
 def check_watches(history: RunHistory) -> Finding | None:
-    """The finding about a run's watches; None if it had none."""
+    """Return the finding on a run's watches, or None if it had none."""
     delivery, times = _Delivery(history), WatchTimes()
     if not delivery.watchers:
         return None
@@ -224,7 +224,7 @@ def _violations(delivery: _Delivery, history: RunHistory) -> Evidence:
 
 
 def _silence(silence: Bar, notes: list[str], history: RunHistory) -> Evidence:
-    """The notes, and the longest silence if it began with a fault."""
+    """Return the notes, plus the longest silence if it began with a fault."""
     faults = fault_bars(history.faults, silence.start - 1.0, silence.end)
     if not faults:
         return Evidence(tuple(notes))

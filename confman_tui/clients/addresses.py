@@ -1,7 +1,7 @@
-"""Node addresses: parsing and normalising.
+"""Parses and normalises node addresses.
 
-A node is named everywhere by its base URL without a trailing slash, lower-case host, port always written, such as
-``http://127.0.0.1:6100``. An IPv6 host is in brackets.
+A node is identified by its base URL, such as ``http://127.0.0.1:6100``: lower-case host (IPv6 in brackets), explicit
+port, no trailing slash.
 """
 
 from __future__ import annotations
@@ -21,13 +21,11 @@ MAX_NODES = 9
 _SCHEME_PORTS = {"http": 80, "https": 443}
 _EXAMPLE = f"write it as {DEFAULT_ENTRY}"
 _LONGEST = 300
-"""More characters than an address of a node can have."""
 # RFC 1123 labels, and the underscore that container networks put into names.
 _LABEL = re.compile(r"(?!-)[a-z0-9_-]{1,63}(?<!-)")
 
 
 def _shown(text: str) -> str:
-    """Text from the user or a node, shortened and without control characters."""
     plain = "".join(char if char.isprintable() else "?" for char in text)
     return repr(plain if len(plain) <= 80 else plain[:79] + "…")
 
@@ -46,12 +44,7 @@ def _host(raw: str, shown: str) -> str:
 
 
 def parse_node(text: str) -> str:
-    """The normalised base URL of a node.
-
-    Raises:
-        UsageError: no http or https scheme, a path, a query, a fragment, a user, a port outside 1 to 65535, or a
-            malformed host.
-    """
+    """Return a node's normalised base URL. Raise UsageError unless the text is ``http(s)://host[:port]``."""
     stripped = text.strip()
     shown = _shown(stripped)
     scheme, separator, rest = stripped.partition("://")
@@ -89,8 +82,7 @@ def parse_node(text: str) -> str:
 
 
 def normalise(text: str) -> str | None:
-    """The base URL in a node's own text (``leader`` of a readiness answer, ``Location`` of a redirect), whatever path
-    follows it; None when it holds none. Never raises."""
+    """Return the base URL of a URL that a node sent (its leader, a ``Location``), or None if it is malformed."""
     scheme, separator, rest = text.partition("://")
     if not separator:
         return None
@@ -107,21 +99,16 @@ def _parsed(address: str) -> str | None:
 
 
 def port_of(node: str) -> int:
-    """The port of a normalised base URL."""
     return int(node.rpartition(":")[2])
 
 
 def host_of(node: str) -> str:
-    """The host of a normalised base URL, without brackets."""
+    """Return the host of a normalised base URL, without IPv6 brackets."""
     return node.partition("://")[2].rpartition(":")[0].strip("[]")
 
 
 def parse_nodes(text: str) -> tuple[str, ...]:
-    """The normalised nodes of a comma-separated list, in its order.
-
-    Raises:
-        UsageError: none or more than nine addresses, one that is malformed, or one that is named twice.
-    """
+    """Parse a comma-separated list of 1 to 9 distinct addresses into base URLs, or raise UsageError."""
     parts = [part.strip() for part in text.split(",")]
     if not any(parts):
         raise UsageError("the list of nodes is empty: name 1 to 9 addresses, separated by commas")
@@ -139,11 +126,8 @@ def parse_nodes(text: str) -> tuple[str, ...]:
 
 
 def default_nodes(entry: str) -> tuple[str, ...]:
-    """The nodes on the default ports of the entry's host, of the system to which the entry's port belongs.
-
-    Raises:
-        UsageError: the entry is malformed or not one of them, so that the nodes must be named.
-    """
+    """Return a URL on the endpoint's host for each default port of the system that uses the endpoint's port. Raise
+    UsageError if that is no system's default port."""
     entry = parse_node(entry)
     base = entry.rpartition(":")[0]
     for system in SYSTEMS.values():
@@ -154,11 +138,7 @@ def default_nodes(entry: str) -> tuple[str, ...]:
 
 
 def check_resolves(node: str) -> None:
-    """Check that a node's host name resolves. Blocks while the system looks it up.
-
-    Raises:
-        UsageError: it does not.
-    """
+    """Raise UsageError if a node's host name does not resolve. The lookup blocks."""
     host = host_of(node)
     try:
         socket.getaddrinfo(host, port_of(node), type=socket.SOCK_STREAM)
@@ -167,7 +147,7 @@ def check_resolves(node: str) -> None:
 
 
 def is_loopback(node: str) -> bool:
-    """Whether a node's host is this machine's loopback, judged by its text, without a DNS lookup."""
+    """Return whether a node's host is a loopback address, without a DNS lookup."""
     host = host_of(node)
     if host == "localhost":
         return True

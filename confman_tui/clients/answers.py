@@ -1,4 +1,4 @@
-"""Reads the answers of a node: the error that an unexpected one means."""
+"""A node's response, and the error to raise for an unexpected response."""
 
 from __future__ import annotations
 
@@ -29,15 +29,14 @@ _ERRORS: dict[Meaning, tuple[type[ClusterError], str]] = {
     Meaning.FORBIDDEN: (KeyReadOnlyError, ""),
     Meaning.REJECTED: (RejectedError, "the node failed on this request"),
 }
-"""The error, and what it says where the system gives no advice."""
+"""The error class for each meaning, and its message if the system has no advice."""
 
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """An answer with its whole body."""
+    """A node's response with its complete body."""
 
     node: str
-    """The node that gave it."""
     status: int
     body: bytes
     redirected: bool
@@ -45,7 +44,7 @@ class Answer:
 
 
 def error_of(answer: Answer, name: str, system: System) -> ClusterError:
-    """The error that an unexpected answer means. ``name`` is the node's, for the sentence."""
+    """Return the error for an unexpected response. ``name`` is the node's name in the message."""
     meaning, _, text = answer.outcome
     if meaning not in _ERRORS and (answer.status >= 500 or answer.status == 429):
         text = text or plain(answer.body[:1024].decode("utf-8", "replace")) or "no reason given"
@@ -62,7 +61,6 @@ def error_of(answer: Answer, name: str, system: System) -> ClusterError:
 
 
 def not_confman(answer: Answer, system: System) -> NotConfmanError:
-    """The error for an answer that is not one of the system's."""
     text = plain(answer.body[:1024].decode("utf-8", "replace"))
     shown = f"{text!r}" if text else "an empty body"
     return NotConfmanError(
@@ -71,12 +69,10 @@ def not_confman(answer: Answer, system: System) -> NotConfmanError:
 
 
 def redirected_again(node: str, location: str) -> RedirectedAgainError:
-    """The error for a second redirect."""
     return RedirectedAgainError(f"redirected again: {node} redirects to {cleaned(location)}, which redirects too")
 
 
 def redirected_away(node: str, status: int, location: str) -> RedirectedAwayError:
-    """The error for a redirect that is not followed."""
     shown = cleaned(location)
     if status not in FOLLOWED:
         why = "only 307 and 308 are followed"

@@ -1,4 +1,4 @@
-"""What requests to a cluster can end with. `confman_tui.clients.client` sends them."""
+"""The errors of requests to a cluster, and the outcome of a single write."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class KeyRefusedError(ClusterError):
 
 
 class KeyReadOnlyError(ClusterError):
-    """The API key or the user may not do that."""
+    """The API key or the user lacks the permission."""
 
 
 class NoLeaderError(ClusterError):
@@ -30,8 +30,7 @@ class NotReplicatedError(ClusterError):
 
 
 class RedirectedAgainError(NoLeaderError):
-    """A node that a request was redirected to redirects it, too, or the node that was asked first redirects to itself:
-    it is elected and does not serve yet. Nothing was carried out."""
+    """A second redirect, or a node's redirect to itself (elected, but not serving yet). Nothing was applied."""
 
 
 class RedirectedAwayError(ClusterError):
@@ -39,7 +38,7 @@ class RedirectedAwayError(ClusterError):
 
 
 class UnreachableError(ClusterError):
-    """No whole answer: refused, reset, timed out. ``kind`` says which."""
+    """No complete response arrived; ``kind`` says why (refused, reset, timed out)."""
 
     def __init__(self, message: str, kind: PollKind) -> None:
         super().__init__(message)
@@ -47,11 +46,11 @@ class UnreachableError(ClusterError):
 
 
 class NotConfmanError(ClusterError):
-    """An answer that is not one of the system's."""
+    """The response does not come from the expected system."""
 
 
 class OversizedError(NotConfmanError):
-    """An answer larger than the system ever gives to this request; the rest was not read."""
+    """The response exceeds the size limit for its request; the rest was not read."""
 
 
 class RejectedError(ClusterError):
@@ -59,7 +58,7 @@ class RejectedError(ClusterError):
 
 
 class FullError(ClusterError):
-    """The cluster's space is used up: it takes no more writes."""
+    """The cluster is out of space and accepts no more writes."""
 
 
 RETRYABLE: Final = (NoLeaderError, NotReplicatedError, UnreachableError)
@@ -72,9 +71,8 @@ class WriteAttempt:
 
     outcome: WriteOutcome
     detail: str
-    """The reason in words; empty when acknowledged."""
+    """Why the write failed; empty if it was acknowledged."""
     node: str
-    """The node that gave the last answer, or was asked last."""
     status: int | None
-    """The last answer's status, None without one."""
+    """The last response's HTTP status; None without a response."""
     redirected: bool = False

@@ -26,13 +26,13 @@ decodes only certificates that it has verified."""
 
 
 class Expiry(NamedTuple):
-    """When a certificate ends, in seconds since the epoch."""
+    """When a certificate expires, in seconds since the epoch."""
 
     certificate: str
     at: float
 
     def text(self, now: float) -> str:
-        """Say that it has expired, or will."""
+        """Return a sentence that says when the certificate expires or expired."""
         verb = "has expired: it was valid until" if self.at <= now else "expires on"
         return f"{self.certificate} {verb} {datetime.fromtimestamp(self.at, UTC):%Y-%m-%d %H:%M} UTC"
 
@@ -66,7 +66,7 @@ async def _server_certificate(node: str, context: ssl.SSLContext) -> bytes:
 
 
 def _not_after(der: bytes) -> float:
-    """Return 0 if it can't be read."""
+    """Return a DER certificate's expiry in seconds since the epoch, or 0 if it can't be read."""
     with suppress(ValueError):
         if found := _VALIDITY.search(der):
             digits = found[2] or (b"20" if found[1] < b"50" else b"19") + found[1]
@@ -75,7 +75,7 @@ def _not_after(der: bytes) -> float:
 
 
 def _issued(ca: bytes, der: bytes) -> bool:
-    """Whether the CA's subject is the certificate's issuer, which ends where its validity begins."""
+    """Compare the CA's subject with the certificate's issuer, which ends where the validity field begins."""
     of_ca, of_der = _VALIDITY.search(ca), _VALIDITY.search(der)
     if of_ca is None or of_der is None:
         return False

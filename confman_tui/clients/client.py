@@ -1,7 +1,6 @@
-"""Requests to the nodes of a cluster: namespaces and entries.
+"""The asyncio client for a cluster's namespaces, keys, status and members.
 
-`confman_tui.systems` says what they are, `confman_tui.clients.exchange` sends them and bounds their answers and
-redirects.
+`confman_tui.systems` builds the requests, and `confman_tui.clients.exchange` sends them.
 """
 
 from __future__ import annotations
@@ -69,15 +68,13 @@ _OUTCOMES: Final = {
     PollKind.UNTRUSTED: WriteOutcome.REFUSED,  # TLS fails before any request is sent
     PollKind.NOT_SENT: WriteOutcome.NOT_SENT,
 }
-"""Of writes without an answer; the outcome of others is unknown."""
 _T = TypeVar("_T")
 
 
 class ConfmanClient:
-    """A client of Confman or of another system. Every method takes the base URL of the node to ask; all raise
-    subclasses of `ClusterError`.
+    """An asyncio client for any supported system, bound to the event loop that first uses it.
 
-    It belongs to the event loop that first uses it.
+    Methods take the base URL of the node to send to, and raise subclasses of `ClusterError`.
     """
 
     key_by_key = False
@@ -95,16 +92,11 @@ class ConfmanClient:
         light: bool = False,
         access: Access = CONFMANS_ACCESS,
     ) -> None:
-        """
-        Args:
-            api_key: the API key or a token; never part of an error or a repr.
-            timeout_s: longest time for an answer, in seconds; a large one may take longer (`bounds.time_for`).
-            connect_s: longest time for a connection, in seconds.
-            concurrency: most requests at one time, over all nodes; further ones wait for their turn.
-            nodes: the nodes that a redirect may lead to (see `nodes`).
-            tls: which certificates are accepted; None: none.
-            light: whether it takes less CPU time, and only small answers (see `LightTransport`).
-            access: what the nodes are, and who asks them.
+        """Create a client. ``api_key``, which may be a token, never appears in an error or a repr.
+
+        Large responses get more than ``timeout_s`` (`bounds.transfer_time_s`). ``concurrency`` limits the requests in
+        flight to all nodes together. With ``tls`` None, no certificate is trusted. ``light`` selects `LightTransport`,
+        which needs less CPU but reads only small responses.
         """
         self.concurrency = concurrency
         self.system = SYSTEMS[access.system]
@@ -136,15 +128,14 @@ class ConfmanClient:
 
     @property
     def account(self) -> Account | None:
-        """With the latest token, so that a login need not be part of what is measured."""
+        """The account with its latest token, so that a login need not be part of what is measured."""
         return self._exchange.credentials.account
 
     def know_others(self, others: Mapping[str, str]) -> None:
-        """From now on follow redirects to these names of nodes, too (`NodeNames.others`, which may go on growing)."""
+        """Follow redirects to these other names of the nodes, too. The mapping may keep growing."""
         self._exchange.others = others
 
     async def aclose(self) -> None:
-        """Close all connections."""
         await self._exchange.aclose()
 
     async def __aenter__(self) -> ConfmanClient:
@@ -159,7 +150,7 @@ class ConfmanClient:
     # Namespaces
 
     async def list_namespaces(self, node: str) -> list[Namespace]:
-        """All namespaces of the cluster; those of this program that have entries, where the system has none."""
+        """List all namespaces; on a system without namespaces, this program's non-empty key prefixes."""
         return await self._namespaces(node, OUR_NAMESPACES)
 
     async def _namespaces(self, node: str, among: Sequence[str]) -> list[Namespace]:
@@ -197,27 +188,15 @@ class ConfmanClient:
     # Entries
 
     async def list_entries(self, node: str, namespace: str, *, first: int | None = None) -> list[Entry]:
-        """All entries of a small namespace, with their values; none when it does not exist.
-
-        Args:
-            node: to ask.
-            namespace: whose entries.
-            first: most entries to read; the rest of the list is not read.
-        """
+        """Return a small namespace's entries, or only the ``first`` ones; empty if the namespace is missing."""
         return await self._kept(node, self.system.entries(namespace), first)
 
     async def each_entry(
         self, node: str, namespace: str, *, values: bool = True, local: bool = False
     ) -> AsyncGenerator[Entry, None]:
-        """All entries of a namespace as they come, without keeping them: for namespaces of any size.
+        """Stream the entries of a namespace of any size, using one ``concurrency`` slot until closed.
 
-        It counts as one of the ``concurrency`` requests until it is exhausted or closed.
-
-        Args:
-            node: to ask.
-            namespace: whose entries.
-            values: whether their values are needed.
-            local: whether a follower must serve it from its own data, however stale.
+        With ``local``, a follower must serve its own data, however stale.
         """
         listing = self.system.entries(namespace, values=values)
         if local and isinstance(self.system, ForwardsReads):
@@ -229,15 +208,7 @@ class ConfmanClient:
     async def get_entry(
         self, node: str, namespace: str, key: str, value_bytes: int = MAX_PAYLOAD, *, local: bool = False
     ) -> Entry | None:
-        """One entry, or None when there is none.
-
-        Args:
-            node: to ask.
-            namespace: of the entry.
-            key: of the entry.
-            value_bytes: the most that its value may have.
-            local: see `each_entry`.
-        """
+        """Read a key; None if it is missing. ``value_bytes`` limits the value; for ``local`` see `each_entry`."""
         read = self.system.read(namespace, key, consistency=self._consistency)
         if local and isinstance(self.system, ForwardsReads):
             read = self.system.local_read(namespace, key)
@@ -255,8 +226,7 @@ class ConfmanClient:
         await self._ask(node, self._put(namespace, key, value)[0])
 
     async def put_entries(self, node: str, entries: Sequence[Entry]) -> None:
-        """Write up to `batch_size` entries, without waiting for a turn, and in smaller batches once the server has
-        rejected one. Raises as `put_entry` does."""
+        """Write up to `batch_size` entries, outside the ``concurrency`` limit; a rejected batch is split."""
         while entries:
             some = entries[: self._max_batch]
             together = self.system.batch(some) if len(some) > 1 else None
@@ -269,11 +239,9 @@ class ConfmanClient:
                 self._max_batch = min(self._max_batch, len(some) // 2)
 
     def batch_size(self, value_bytes: int) -> int:
-        """How many entries with values of this size one request takes."""
         return max(1, min(BATCH_ENTRIES, BATCH_BYTES // value_bytes)) if self.system.batch(()) else 1
 
     def _put(self, namespace: str, key: str, value: str) -> tuple[Request, Callable[[bytes], bool]]:
-        """The request that writes an entry, and whether an answer confirms it."""
         writer = self.system.writer(namespace, key)
         path, body, proof = writer("", self.system.encoded(value.encode()))
         return Request(writer.method, path, body, writer.headers), lambda answer: writer.is_done(answer, proof)
@@ -284,13 +252,7 @@ class ConfmanClient:
         return answer.outcome.meaning is not Meaning.MISSING
 
     async def count_entries(self, node: str, beginning: str = "") -> int:
-        """The number of entries on the cluster, including those of other programs, but without this program's leases.
-        The answer is counted as it comes and never kept.
-
-        Args:
-            node: to ask.
-            beginning: count only those in namespaces whose name begins so.
-        """
+        """Count the keys of all namespaces whose name starts with ``beginning``, except this program's leases."""
         count = 0
         async with aclosing(
             self._each(node, self.system.count(beginning, CLAIM_NAMESPACES), bounds.LIST_BYTES)
@@ -300,11 +262,10 @@ class ConfmanClient:
         return count
 
     async def status(self, node: str) -> Status:
-        """What a node says of itself.
+        """Request a node's status.
 
-        Raises:
-            NotConfmanError: something else answers; the text can stand behind what was asked.
-            RejectedError: it is this system, but wants a user first, or has impossible values.
+        Raise UnknownSystemError if another kind of server responds, and RejectedError if the node requires a login or
+        reports impossible values.
         """
         try:
             reader = self.system.status_reader() if self.system.facts.is_plugin else self.system
@@ -323,7 +284,7 @@ class ConfmanClient:
             raise UnreachableError(f"{self._short.get(node, node)} can't be reached: {detail}", kind) from None
 
     async def members(self, node: str) -> MemberList | None:
-        """The cluster's members according to one node; None if the system does not list them."""
+        """Return the cluster's members according to one node; None if the system does not list them."""
         if not isinstance(self.system, ListsMembers):
             return None
         if isinstance(system := self.system, PluginSystem):
@@ -348,7 +309,7 @@ class ConfmanClient:
         return listed
 
     async def database(self, node: str) -> Vitals:
-        """A node's database size and quota, from its status and its metrics; None for what it does not tell."""
+        """Return a node's database size and quota, from its status and metrics; unreported fields are None."""
         metrics, found = self.system.metrics, Vitals()
         if metrics.space is not None:
             with suppress(ClusterError):
@@ -360,10 +321,9 @@ class ConfmanClient:
         return found
 
     async def check_leads(self, node: str) -> None:
-        """Raise NoLeaderError unless a node says that it leads and serves.
+        """Raise NoLeaderError unless the node reports that it is the leader and ready.
 
-        A leader that was restarted answers reads at once, from the part of its log that it has applied. Only when it
-        says that it leads (again), a read from it shows everything.
+        Until then, a restarted leader serves reads from only the part of its log that it has applied.
         """
         status = await self.status(node)
         if not (status.leads and status.ready):
@@ -374,11 +334,7 @@ class ConfmanClient:
     async def attempt_put(
         self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2.0
     ) -> WriteAttempt:
-        """Write once and return the outcome; never raises except when cancelled.
-
-        Args:
-            timeout_s: deadline for the whole attempt, its redirect included, in seconds.
-        """
+        """Write once and return the outcome instead of raising. ``timeout_s`` includes any redirect."""
         request, is_done = self._put(namespace, key, value)
         try:
             async with asyncio.timeout(timeout_s):
@@ -399,7 +355,7 @@ class ConfmanClient:
     # How a request goes
 
     async def invoke(self, node: str, request: Request, limit: int | None = None, *, bulk: bool = False) -> Answer:
-        """The response to any request of the system's, whatever its status. See `Exchange.send`."""
+        """Send any request and return the response, whatever its status. See `RequestSender.send`."""
         if limit is None:
             limit = bounds.entry_bytes(len(request.body or b""))
         try:
@@ -426,7 +382,7 @@ class ConfmanClient:
             raise RejectedError(f"{self.system.facts.title}: {failure_text(error)}") from None
 
     async def follow(self, node: str, request: Request, limit: int = bounds.KEPT_LIST_BYTES) -> AsyncGenerator[bytes]:
-        """The messages of a streaming call, a line each, until the node ends it. See `Exchange.follow`."""
+        """Yield the messages of a streaming call, one line each, until the node ends the call."""
         try:
             async with self._exchange.follow(node, request, limit) as (opened, lines):
                 if opened.response.status_code != 200:
@@ -448,8 +404,7 @@ class ConfmanClient:
     async def _stream(
         self, node: str, request: Request, limit: int
     ) -> AsyncGenerator[tuple[Opened, AsyncGenerator[bytes, None] | None], None]:
-        """A 200 answer whose body is read as it comes; None if there is no such thing. Until then it counts as one of
-        the ``concurrency`` requests."""
+        """Open a response and its body's blocks (None if not found), using one ``concurrency`` slot."""
         try:
             async with self._exchange.stream(node, request, limit) as (opened, blocks):
                 if opened.response.status_code != 200:
@@ -463,7 +418,6 @@ class ConfmanClient:
             raise self._unreachable(node, error) from None
 
     async def _each(self, node: str, listing: Listing[_T], limit: int) -> AsyncGenerator[_T, None]:
-        """The items of a list as they come."""
         first, any_item = b"", False
         while listing.request is not None:
             async with self._stream(node, listing.request, limit) as (opened, blocks):
@@ -489,7 +443,6 @@ class ConfmanClient:
                     ) from None
 
     async def _kept(self, node: str, listing: Listing[_T], first: int | None = None) -> list[_T]:
-        """The items of a bounded list, or only the ``first`` ones."""
         made: list[_T] = []
         async with aclosing(self._each(node, listing, bounds.KEPT_LIST_BYTES)) as items:
             async for item in items:
@@ -513,7 +466,6 @@ class ConfmanClient:
 
 @contextmanager
 def _naming_in_errors(node: str, system: System) -> Iterator[None]:
-    """While a 200 answer is parsed: turn errors in its content into one that names the node."""
     try:
         yield
     except (KeyError, TypeError, ValueError, AttributeError, OverflowError, RecursionError) as error:

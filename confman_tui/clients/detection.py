@@ -1,4 +1,4 @@
-"""Finds out what the nodes are, by asking them for their status as each known system does."""
+"""Detects which system the nodes run, by sending each known system's status request."""
 
 from __future__ import annotations
 
@@ -17,25 +17,23 @@ from confman_tui.systems.interface import Access, System
 from confman_tui.systems.signs import signs_of
 
 WITHIN_S = 1.0
-"""A node without an answer for this long is silent."""
 
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """What the nodes are."""
+    """The system that the nodes run."""
 
     system: System
     version: str = ""
-    """Of the first node that tells it."""
+    """From the first node that was recognised; empty if it does not report one."""
 
 
 async def find_system(
     nodes: Sequence[str], tls: ssl.SSLContext | None, among: Iterable[System] = SYSTEMS.values()
 ) -> Found | None:
-    """Ask all nodes; the first that is known decides. No API key is sent. None: the answers did not come in time.
+    """Return the system of the first node that is recognised, or None on a timeout. No API key is sent.
 
-    Raises:
-        ClusterError: something else answers; says what was asked, and what came.
+    Raise ClusterError if a node runs none of the systems.
     """
     foreign: dict[str, list[str]] = {}
     systems = tuple(among)
@@ -78,7 +76,7 @@ async def _without_status(nodes: Sequence[str], tls: ssl.SSLContext | None, amon
 
 
 async def _version(client: ConfmanClient, node: str) -> tuple[str, str | None, str]:
-    """The node with its version, which is empty if it does not tell; or with None and, if it answered, what came."""
+    """Return the node, its version (empty if unreported, None if unrecognised), and any foreign response."""
     try:
         return node, (await client.status(node)).version, ""
     except UnreachableError:

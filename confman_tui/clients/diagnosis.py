@@ -1,7 +1,7 @@
-"""Finds out what is behind an endpoint that can't be used, and what to do about it.
+"""Diagnoses an endpoint that can't be used, and suggests a fix.
 
-Only that endpoint is asked, and no password or token is sent. The requests bypass the HTTP client, because the
-response may be TLS, HTTP/2 or nothing at all.
+Only that endpoint is contacted, without a password or token. The requests bypass the HTTP client, because the response
+may be TLS, HTTP/2 or nothing at all.
 """
 
 from __future__ import annotations
@@ -20,35 +20,27 @@ from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import Request, StatusError, System
 
 TIMEOUT_S = 1.0
-"""For each request."""
 _HTTP2_SETTINGS = re.compile(rb"\x00\x00.\x04\x00{5}", re.DOTALL)
 _CONSUL_PORTS = {8300: "server RPC", 8301: "LAN gossip", 8302: "WAN gossip", 8600: "DNS"}
 _CONNECTION_LIMIT = "this address has used up Consul's limit of connections (http_max_conns_per_client)"
 
 
 class Diagnosis(NamedTuple):
-    """What an endpoint is."""
+    """Why an endpoint can't be used."""
 
     text: str
     """A sentence that begins with the endpoint."""
     permanent: bool = True
-    """Whether waiting can't help."""
 
 
 class _Response(NamedTuple):
     status: int
-    """0: it is not HTTP/1, and ``body`` has all that came."""
+    """0 if the response is not HTTP/1; ``body`` then has all received bytes."""
     body: bytes
 
 
 async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = None) -> Diagnosis | None:
-    """Why an endpoint gives no status; None if nothing can be added to the original error.
-
-    Args:
-        node: base URL.
-        tls: the context with which it failed.
-        expected: the system that it was taken for.
-    """
+    """Explain why an endpoint's status request failed; None if the original error already says it all."""
     context = tls if node.startswith("https:") else None
     address = node.partition("://")[2]
     try:
@@ -78,7 +70,7 @@ async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = Non
 
 
 async def etcd_leadership(node: str, tls: ssl.SSLContext) -> str:
-    """What an etcd member's metrics, which need no login, say about the leader; empty if they can't be read."""
+    """Describe an etcd member's role from its metrics, which need no login; empty if they can't be read."""
     with contextlib.suppress(OSError):
         _, text = await _send(node, tls if node.startswith("https:") else None, Request("GET", ETCD.metrics.path))
         for line, words in (
@@ -92,7 +84,6 @@ async def etcd_leadership(node: str, tls: ssl.SSLContext) -> str:
 
 
 async def consul_lacks_leader(node: str, tls: ssl.SSLContext) -> bool:
-    """Whether a Consul agent says that it knows no leader, for which it needs no token."""
     with contextlib.suppress(OSError):
         context = tls if node.startswith("https:") else None
         return (await _send(node, context, Request("GET", "/v1/status/leader"))).body.strip() == b'""'
@@ -158,7 +149,7 @@ def _is_status(system: System, response: _Response) -> bool:
 
 
 async def _speaks_tls(node: str) -> bool:
-    """Whether a TLS handshake is answered. Nothing is sent over it, so the certificate need not be checked."""
+    """Try a TLS handshake. Nothing is sent over it, so the certificate need not be checked."""
     try:
         async with asyncio.timeout(TIMEOUT_S):
             context = make_context(TlsOptions(insecure=True))
@@ -170,7 +161,7 @@ async def _speaks_tls(node: str) -> bool:
 
 
 async def _send(node: str, context: ssl.SSLContext | None, request: Request) -> _Response:
-    """One request on its own connection. Raises OSError: refused, timed out, or a certificate was not accepted."""
+    """Send one request on a new connection. Raise OSError if refused, timed out or a certificate is rejected."""
     body, received = request.body or b"", bytearray()
     # HTTP/1.0, so that the response is not chunked
     head = f"{request.method} {request.path} HTTP/1.0\r\nConnection: close\r\nHost: {node.partition('://')[2]}\r\n"
@@ -194,7 +185,7 @@ async def _send(node: str, context: ssl.SSLContext | None, request: Request) -> 
 
 
 def _is_complete(received: bytearray) -> bool:
-    """Whether to stop reading. etcd's peer port can take seconds to close the connection."""
+    """Return whether to stop reading: etcd's peer port can take seconds to close the connection."""
     head, blank, body = received.partition(b"\r\n\r\n")
     length = re.search(rb"(?i)\ncontent-length: *(\d{1,9})", head) if blank else None
     return len(received) >= METRICS_BYTES or (length is not None and len(body) >= int(length[1]))

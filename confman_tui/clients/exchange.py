@@ -1,6 +1,6 @@
-"""Sends one request to a node and reads its answer, within bounds on size, time and redirects.
+"""Sends one request to a node and reads its response, within limits on size, time and redirects.
 
-`confman_tui.clients.policy` decides on redirects and logins, and `confman_tui.clients.client` interprets the answers.
+`confman_tui.clients.policy` decides on redirects and logins.
 """
 
 from __future__ import annotations
@@ -32,28 +32,27 @@ BLOCK_BYTES: Final = 16 * bounds.KB
 
 @dataclass(frozen=True, slots=True)
 class Opened:
-    """An answer whose body has not been read."""
+    """A response whose body may still be unread."""
 
     node: str
-    """The node that gave it."""
     response: httpx.Response
     redirected: bool
     body: bytes | None = None
     """Already read, unless the status is 200."""
     outcome: Outcome | None = None
-    """Set when a failed login stands for the response."""
+    """Set if this is the response to a failed login instead."""
 
 
 def compression_of(headers: Mapping[str, str]) -> str:
-    """The compression of an answer's body; empty if there is none."""
     coding = headers.get("content-encoding", "").strip().lower()
     return "" if coding in ("", "identity") else plain(coding, 20)
 
 
 class Exchange:
-    """Sends requests. Raises httpx.HTTPError, TimeoutError, and the subclasses of `ClusterError` that it names.
+    """Sends a `ClusterClient`'s requests, following redirects and logging in. Bound to one event loop.
 
-    It belongs to the event loop that first uses it.
+    Methods raise httpx.HTTPError, TimeoutError, OversizedError, UnknownSystemError (for a compressed response),
+    RedirectedAgainError and RedirectedAwayError.
     """
 
     def __init__(
@@ -68,12 +67,10 @@ class Exchange:
         tls: ssl.SSLContext | None,
         light: bool,
     ) -> None:
-        """See `ConfmanClient`."""
         tls = tls if tls is not None else plain_context()
         self.nodes = tuple(nodes)
-        """The configured nodes: redirects may lead only to them."""
         self.others: Mapping[str, str] = NO_OTHERS
-        """Which of them other names mean (`confman_tui.clients.node_names`)."""
+        """Maps other names of the nodes to the configured ones (`confman_tui.clients.node_names`)."""
         self.credentials = Credentials(access, api_key)
         self._tls = tls
         self._login = asyncio.Lock()
@@ -93,24 +90,14 @@ class Exchange:
         )
 
     async def aclose(self) -> None:
-        """Close all connections."""
         await self._http.aclose()
         await self._light.aclose()
 
     async def send(self, node: str, request: Request, limit: int, *, bulk: bool = False) -> Answer:
-        """The whole answer to a request.
+        """Send a request and read the whole response, of at most ``limit`` bytes.
 
-        Args:
-            node: base URL.
-            request: to send.
-            limit: most bytes of the answer's body.
-            bulk: it is one of very many, and the caller bounds how many are in progress. If its answer is small it
-                passes httpx's pool, which takes more CPU time for a request than a node does.
-
-        Raises:
-            TimeoutError: it was not complete in time.
-            OversizedError: it is larger.
-            RedirectedAgainError, RedirectedAwayError, NotConfmanError: see `_open`.
+        The caller limits the concurrency of ``bulk`` requests. Those with small responses bypass httpx's pool, which
+        takes more CPU time per request than a node does.
         """
         sent = len(request.body or b"")
         turn = nullcontext() if bulk else self._turns
@@ -122,10 +109,9 @@ class Exchange:
     async def stream(
         self, node: str, request: Request, limit: int
     ) -> AsyncGenerator[tuple[Opened, AsyncGenerator[bytes]]]:
-        """An answer and the blocks of its body, which are read as they come. If the status is not 200, the caller reads
-        it with `read_problem`. Raises as `send` does.
+        """Open a response and its body's blocks, using one ``concurrency`` slot until the context ends.
 
-        It counts as a request in progress until the context ends.
+        If the status is not 200, the caller must use `read_error_response`.
         """
         async with self._turns:
             async with asyncio.timeout(self._connect_s + self._timeout_s):
@@ -140,8 +126,7 @@ class Exchange:
     async def follow(
         self, node: str, request: Request, limit: int
     ) -> AsyncGenerator[tuple[Opened, AsyncGenerator[bytes]]]:
-        """Like `stream`, for an endless response: its lines, of up to ``limit`` bytes each. It has a connection of its
-        own, and no deadline once it has begun."""
+        """Open an endless response and its lines (``limit`` bytes each), on a new connection with no read deadline."""
         tls = self._tls
         transport = transport_for(GRPC, tls) if self._grpc else httpx.AsyncHTTPTransport(verify=tls, trust_env=False)
         async with transport:
@@ -151,7 +136,6 @@ class Exchange:
                 yield opened, lines
 
     async def read_problem(self, opened: Opened) -> Answer:
-        """The complete response, for a status other than 200."""
         return await self._whole(opened, bounds.PROBLEM_BYTES)
 
     async def _whole(self, opened: Opened, limit: int) -> Answer:
@@ -164,12 +148,7 @@ class Exchange:
     async def _open(
         self, node: str, request: Request, limit: int, transport: httpx.AsyncBaseTransport | None = None
     ) -> Opened:
-        """Send a request as often as the policy says. ``limit`` bounds the body of any response but a 200.
-
-        Raises:
-            RedirectedAgainError, RedirectedAwayError: see `Step`.
-            NotConfmanError: a compressed response.
-        """
+        """Send a request, repeating it as the policy says. ``limit`` bounds the body of any response but a 200."""
         call = Call(node, self.credentials, lambda location, at: target_of(location, at, self.nodes, self.others))
         while True:
             node, sent = call.node, self.credentials.headers
@@ -191,8 +170,7 @@ class Exchange:
                         return Opened(node, httpx.Response(status), call.redirected, body, outcome)
 
     async def headers_instead_of(self, refused: Mapping[str, str], node: str, meaning: Meaning) -> Mapping[str, str]:
-        """Headers with the key or a token, for a poll whose own were ``refused`` with this meaning. Raises as `send`
-        does."""
+        """Return the headers to use after a poll's headers were ``refused``, logging in first if that can help."""
         if self.credentials.needs_login(refused, meaning):
             async with asyncio.timeout(self._connect_s + self._timeout_s):
                 await self._log_in(node, refused)
@@ -224,7 +202,6 @@ class Exchange:
             return self.credentials.finish_login(response.status_code, body)
 
     async def _read(self, opened: Opened, limit: int) -> bytes:
-        """The whole body. Raises OversizedError."""
         response, body = opened.response, bytearray()
         try:
             async for chunk in response.aiter_raw():
@@ -236,12 +213,7 @@ class Exchange:
         return bytes(body)
 
     async def _blocks(self, opened: Opened, limit: int) -> AsyncGenerator[bytes]:
-        """The body as it comes, in blocks. Only the time spent waiting for the node counts.
-
-        Raises:
-            TimeoutError: the wait for the node exceeded `timeout_s` and the time for the body's size.
-            OversizedError: it is larger.
-        """
+        """Yield the body in blocks. Only time spent waiting for the node counts towards the timeout."""
         time = asyncio.get_running_loop().time
         left, size, block = self._timeout_s, 0, bytearray()
         async with aclosing(cast(AsyncGenerator[bytes, None], opened.response.aiter_raw())) as chunks:
@@ -267,7 +239,6 @@ class Exchange:
 
 
 async def _lines(opened: Opened, limit: int) -> AsyncGenerator[bytes]:
-    """The lines of a body, each as soon as it is complete. Raises OversizedError."""
     pending = bytearray()
     async with aclosing(cast(AsyncGenerator[bytes, None], opened.response.aiter_raw())) as chunks:
         async for chunk in chunks:
@@ -283,5 +254,4 @@ async def _lines(opened: Opened, limit: int) -> AsyncGenerator[bytes]:
 
 
 def oversized(node: str, limit: int) -> OversizedError:
-    """The error for an answer that is larger than ``limit`` bytes."""
     return OversizedError(f"{node} answers with more than {size_words(limit)}, which is the limit")

@@ -17,14 +17,14 @@ _MAX_TEXT = 120
 
 
 def plain(text: str, limit: int = _MAX_TEXT) -> str:
-    """Text from outside as one short line, without control characters."""
+    """Shorten untrusted text to one line without control characters."""
     head = text[: 4 * limit]
     kept = " ".join("".join(char if char.isprintable() else " " for char in head).split())
     return kept if len(kept) <= limit and len(text) <= 4 * limit else kept[: limit - 1] + "…"
 
 
 def classify(error: BaseException) -> tuple[PollKind, str]:
-    """How a request failed, as a kind and in words, without any URL or key."""
+    """Return the kind of a request's failure, and a description without any URL or API key."""
     if isinstance(error, httpx.TimeoutException | TimeoutError):
         return PollKind.TIMEOUT, "timed out"
     lack = lacking(error)

@@ -26,7 +26,7 @@ class WrittenKeys:
     def __init__(self) -> None:
         self.by_namespace = defaultdict[str, set[str]](set)
         self.flush: Callable[[], object] = lambda: None
-        """Has the operations that are still queued passed to `add_all`."""
+        """Passes the operations that are still queued to `add_all`."""
 
     def add_all(self, writes: Iterable[Operation | Entry]) -> None:
         for write in writes:
@@ -34,7 +34,7 @@ class WrittenKeys:
 
 
 class KeyByKeyClient(ConfmanClient):
-    """A namespace holds the keys that the plug-in lists, and those that this session wrote."""
+    """A client that takes a namespace to be the keys that the plug-in lists plus those that this session wrote."""
 
     system: PluginSystem
     key_by_key = True
@@ -55,7 +55,7 @@ class KeyByKeyClient(ConfmanClient):
         return sorted(keys.union(self._written.by_namespace[namespace]))
 
     async def _counts(self, node: str, namespaces: Sequence[str]) -> dict[str, int]:
-        """The first namespace is listed alone, so that a refusal is not repeated for all the others."""
+        """Count each namespace's keys. The first is listed alone, so that a refusal is not repeated for all."""
         first = await self._keys(node, namespaces[0])
         others = await asyncio.gather(*(self._keys(node, name) for name in namespaces[1:]))
         return dict(zip(namespaces, map(len, (first, *others)), strict=True))

@@ -12,34 +12,28 @@ from confman_tui.core.errors import ClusterError
 T = TypeVar("T")
 
 LeaderOf = Callable[[], str | None]
-"""Returns the present leader, or None."""
 Progress = Callable[[int, int], None]
 """Called with the number of finished pieces of work and their total."""
 
 PATIENCE_S = 30.0
-"""After this many seconds without any progress, the work fails."""
 _FIRST_PAUSE_S = 0.05
 _LONGEST_PAUSE_S = 0.5
 _LOOK_S = 0.1
-"""Seconds between checks whether a request's node still leads and whether a stop was requested."""
 _GRACE_S = 0.4
-"""How long requests in progress may continue after a stop (and after `finish_s`)."""
 _FIRST_AT_ONCE = 4
 _BRISK_S = 1.0
-"""Each piece of work that is done within this time lets one more run at once. A slow cluster that got them all from the
-start would answer none in time, and get them all again."""
+"""Each item done within this time raises the concurrency by one. Under full concurrency from the start, a slow cluster
+would time out on every request."""
 
 
 class StoppedError(Exception):
-    """The user asked to stop, so this needs no message."""
+    """The user stopped the work, so no message is needed."""
 
 
 class LeaderRequests:
-    """Sends requests to the leader, and repeats each until it succeeds; all requests of one piece of work share its
-    time limit.
+    """Retries requests on the current leader until they succeed or all have stalled for ``stall_timeout_s``.
 
-    A request may be sent more than once, and one that was given up may still take effect, so only repeatable requests
-    are allowed.
+    Requests must be idempotent: one may be sent twice, and an abandoned one may still take effect.
     """
 
     def __init__(
@@ -50,13 +44,7 @@ class LeaderRequests:
         patience_s: float = PATIENCE_S,
         finish_s: float = 0.0,
     ) -> None:
-        """
-        Args:
-            leader_of: called before each attempt, so that work follows the leader.
-            stop: ends the work with `StoppedError` before its next attempt.
-            patience_s: see `PATIENCE_S`.
-            finish_s: seconds that work continues after a stop, for work that must not be left half done.
-        """
+        """Set up the retries. ``stop`` ends them with `StoppedError`, but only after ``finish_s`` more seconds."""
         self._leader_of = leader_of
         self._stop = stop
         self._patience_s = patience_s
@@ -65,7 +53,6 @@ class LeaderRequests:
         self._progress_at = asyncio.get_running_loop().time()
 
     def _check_stop(self, grace_s: float = 0.0) -> None:
-        """Raise StoppedError if a stop was requested and the time allowed after it is over."""
         if self._stop is None or not self._stop.is_set():
             return
         at = asyncio.get_running_loop().time()
@@ -74,12 +61,7 @@ class LeaderRequests:
             raise StoppedError
 
     async def do(self, action: Callable[[str], Awaitable[T]]) -> T:
-        """Run an action on the leader, and repeat it after errors that end with an election.
-
-        Raises:
-            StoppedError: it was stopped first.
-            ClusterError: no progress within `patience_s`, or an error that a retry can't solve.
-        """
+        """Run an action on the leader, retrying through elections. Raise StoppedError or ClusterError."""
         loop = asyncio.get_running_loop()
         pause, why = _FIRST_PAUSE_S, "no leader is known"
         while True:
@@ -100,8 +82,7 @@ class LeaderRequests:
             pause = min(2 * pause, _LONGEST_PAUSE_S)
 
     async def _watched(self, action: Callable[[str], Awaitable[T]], leader: str) -> T:
-        """The action's result. It is given up after a stop, and when another node leads, because a paused leader never
-        answers."""
+        """Run the action, but abandon it after a stop or a leader change: a paused leader never responds."""
         task = asyncio.ensure_future(action(leader))
         try:
             while not (await asyncio.wait({task}, timeout=_LOOK_S))[0]:
@@ -113,8 +94,7 @@ class LeaderRequests:
             task.cancel()
 
     def _is_lost(self, leader: str) -> bool:
-        """Whether to stop waiting for an answer: another node leads, or none does and no time is left. A slow cluster
-        may be without a known leader for a moment and still answer."""
+        """Return whether another node leads, or none does and time is up: a slow leader may still respond."""
         current = self._leader_of()
         if current == leader:
             return False
@@ -133,12 +113,10 @@ class LeaderRequests:
             pass
 
     async def each(self, items: Iterable[T], work: Callable[[T], Awaitable[None]], concurrency: int) -> None:
-        """Do ``work`` for each item, up to ``concurrency`` at a time. The first error ends all work, and is raised once
-        nothing runs any more. After a stop, work in progress gets a second to finish, so that its outcome is known.
+        """Do ``work`` for each item, up to ``concurrency`` at a time. The first error cancels all and is raised.
 
-        Raises:
-            StoppedError: it was stopped first.
-            Exception: the first that ``work`` raised.
+        After a stop, work in progress gets a moment to finish, so that its outcome is known; then StoppedError is
+        raised.
         """
         rest = iter(items)
         stopped = False

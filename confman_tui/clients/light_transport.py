@@ -1,7 +1,6 @@
-"""Sends httpx's requests with less CPU time than httpx's own transport, for answers that are small.
+"""An httpx transport for small responses that needs less CPU time than httpx's own.
 
-The watch asks each node several times a second beside a run, and the time for which a poll keeps a core busy shows in a
-fast reader's p99. httptools, uvicorn's parser, reads the answers.
+Each node is polled several times a second during a run, and a poll's CPU time shows in a fast reader's p99.
 """
 
 from __future__ import annotations
@@ -17,9 +16,9 @@ import httpx
 from confman_tui.clients.bounds import MB, PROBLEM_BYTES
 
 MOST_BYTES: Final = MB
-"""An answer with a larger body is cut off after it, so that callers that allow no more see that it is too large."""
+"""A larger body is cut off just past this size, so that callers still see that it is too large."""
 FRAME_BYTES: Final = PROBLEM_BYTES
-"""Bound of what is not body: headers, interim answers, sizes of chunks, trailers."""
+"""Limit on everything but the body: headers, interim responses, chunk sizes, trailers."""
 
 Origin = tuple[str, str, int]
 """Scheme, host and port."""
@@ -27,13 +26,10 @@ _P = TypeVar("_P", bound=asyncio.Protocol)
 
 
 def origin_of(url: httpx.URL) -> Origin:
-    """What connections are shared by."""
     return url.scheme, url.host, url.port or (443 if url.scheme == "https" else 80)
 
 
 class _Connection(asyncio.Protocol):
-    """One connection, with one request at a time."""
-
     def __init__(self) -> None:
         self._transport: asyncio.Transport | None = None
         self._parser: Any = None
@@ -41,12 +37,9 @@ class _Connection(asyncio.Protocol):
         self._headers: list[tuple[bytes, bytes]] = []
         self._body = bytearray()
         self._received = 0
-        """Bytes since the request."""
         self._in_body = False
         self._failure: httpx.HTTPError | None = None
-        """Why it was closed."""
         self.reusable = False
-        """Whether the next request may be sent over it."""
 
     # -- asyncio's protocol
 
@@ -115,7 +108,8 @@ class _Connection(asyncio.Protocol):
     # -- requests
 
     async def send(self, request: bytes) -> httpx.Response:
-        """Send a request, and wait for the whole answer. Raises httpx.HTTPError; closes the connection if cancelled."""
+        """Send a request and wait for the whole response, or raise httpx.HTTPError. Cancelling closes the
+        connection."""
         assert self._transport is not None
         if self._failure is not None:
             raise self._failure  # it was closed before the request
@@ -149,28 +143,24 @@ class _Connection(asyncio.Protocol):
         self.close()
 
     def close(self) -> None:
-        """Close it at once."""
         self.reusable = False
         if self._transport is not None:
             self._transport.abort()
 
 
 class LightTransport(httpx.AsyncBaseTransport):
-    """HTTP/1.1 over kept connections, as many as there are requests at one time. Proxies are not used.
+    """HTTP/1.1 over keep-alive connections, one per concurrent request, without proxies. Bound to one event loop.
 
-    An answer is complete when its request returns, with a body of little more than `MOST_BYTES` at most. Of httpx's
-    timeouts only the one for connecting is kept; the caller bounds the rest. It belongs to the event loop that uses it.
+    Responses are read whole, up to `MAX_BODY_BYTES`. Only httpx's connect timeout applies; the caller limits the rest.
     """
 
     def __init__(self, tls: ssl.SSLContext) -> None:
-        """``tls``: which certificates are accepted."""
         self._tls = tls
         self._idle: dict[Origin, list[_Connection]] = {}
         self._begin_with: dict[Origin, int] = {}
-        """Per node with several addresses: the place of the one that answered last, or after one that did not."""
+        """Per host, which address to try first: the last that worked, or the one after a failed address."""
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        """Raises httpx.ConnectError, ConnectTimeout, ReadError, RemoteProtocolError or LocalProtocolError."""
         idle = self._idle.setdefault(origin_of(request.url), [])
         head = _head(request)
         body = b"".join([part async for part in cast(httpx.AsyncByteStream, request.stream)])
@@ -217,7 +207,6 @@ class LightTransport(httpx.AsyncBaseTransport):
         raise httpx.ConnectError(str(failure)) from failure
 
     async def aclose(self) -> None:
-        """Close the connections that are not in use."""
         for idle in self._idle.values():
             for connection in idle:
                 connection.close()
@@ -225,7 +214,6 @@ class LightTransport(httpx.AsyncBaseTransport):
 
 
 def _head(request: httpx.Request) -> bytes:
-    """Request line and headers. Raises httpx.LocalProtocolError."""
     lines = [b" ".join((request.method.encode("ascii"), request.url.raw_path, b"HTTP/1.1"))]
     lines += [name + b": " + value for name, value in request.headers.raw]
     head = b"\r\n".join(lines)

@@ -7,49 +7,41 @@ from collections.abc import Iterable
 from confman_tui.clients.addresses import host_of, port_of
 
 MOST_OTHERS = 64
-"""Most other names that are kept; a node that returns in a container network may bring a new one each time."""
+"""A node that restarts in a container network may bring a new alias each time."""
 
 
 def short_names(nodes: Iterable[str]) -> dict[str, str]:
-    """Short names of these nodes (base URLs): ``:6100`` if all share one host, else ``host:6100``."""
+    """Map base URLs to short names: ``:6100`` if all share one host, else ``host:6100``."""
     urls = tuple(nodes)
     one_host = len({host_of(node) for node in urls}) == 1
     return {node: f":{port_of(node)}" if one_host else full_name(node) for node in urls}
 
 
 def full_name(node: str) -> str:
-    """The name of a single node, such as ``127.0.0.1:6100``, for files, which must be understood without the list of
-    nodes."""
+    """Return ``host:port``, for files, which must be understood without the list of nodes."""
     return node.split("://", 1)[-1]
 
 
 class NodeNames:
-    """The cluster's one table of names: which configured node another name means.
+    """Maps the names that nodes use for each other (container names, tunnelled ports, IDs) to configured nodes.
 
-    Nodes may call themselves otherwise than the user does: ``localhost`` and ``127.0.0.1``, names within a container
-    network, ports behind a tunnel, the IDs of members. Polls fill the table, and whatever follows a node's word reads
-    it: the polls themselves, redirects of both HTTP clients, the load and its workers. Each name leads to a configured
-    node, so neither a request nor the API key ever goes to an address that the user did not name.
-
-    A name means the node that called itself so, else the configured node with the same address, else the only one with
-    that port. The last is a guess, which `refute` ends.
+    Polls fill the table, and redirects read it, so that no request or API key goes to an address that the user did not
+    name. A name means the node that called itself so, else the node with that address, else (a guess) the only node
+    with that port.
     """
 
     def __init__(self, nodes: Iterable[str]) -> None:
         self._nodes = frozenset(nodes)
         self.others: dict[str, str] = {}
-        """Every other name that a node's answer held, with the configured node that it means."""
         self._guessed: set[str] = set()
         self._foreign: dict[str, None] = {}
-        """Names whose guess was refuted, the oldest first."""
         by_port: dict[int, list[str]] = {}
         for node in self._nodes:
             by_port.setdefault(port_of(node), []).append(node)
         self._by_port = {port: found[0] for port, found in by_port.items() if len(found) == 1 < len(self._nodes)}
 
     def match(self, name: str | None) -> str | None:
-        """The configured node that a name in a node's answer means, or None. An address must be a normalised base
-        URL."""
+        """Return the configured node that an ID or a normalised base URL means, or None."""
         if name is None or name in self._nodes:
             return name and self.others.get(name, name)
         known = self.others.get(name)
@@ -66,7 +58,7 @@ class NodeNames:
         return not self._nodes.isdisjoint(self.others)
 
     def learn(self, name: str, node: str, *, sure: bool = False) -> None:
-        """Learn that a node calls itself so. Only if that is ``sure`` may the name be another node's address."""
+        """Record that a node calls itself ``name``. Only if ``sure`` may the name be another node's address."""
         if name == node:
             self.others.pop(name, None)
         elif sure or name not in self._nodes:
@@ -75,14 +67,13 @@ class NodeNames:
             self._note(name, node)
 
     def own_name(self, node: str) -> str:
-        """What a node calls itself, which is its own text: the host of its address, or an ID. Its configured host if it
-        is known by no other name."""
+        """Return the host or ID by which a node calls itself (untrusted text), or else its configured host."""
         names = [name for name, known in self.others.items() if known == node and name not in self._guessed]
         name = names[-1] if names else node
         return host_of(name) if "://" in name else name
 
     def refute(self, name: str) -> None:
-        """The node with the port of this address is another one. Has no effect on a learned name."""
+        """Forget an alias that was guessed from its port, and don't guess it again. Learned names stay."""
         if name in self._guessed:
             self._guessed.discard(name)
             del self.others[name]

@@ -26,7 +26,7 @@ LOGIN_INTERVAL_S: Final = 0.25
 """Minimum time between two logins of one client. On etcd each is a password hash and a Raft write."""
 FIRST_BACKOFF_S: Final = 1.0
 MAX_BACKOFF_S: Final = 60.0
-"""After a futile login there is no other for a time that doubles between these two."""
+"""After a failed login, the pause before the next doubles up to this limit."""
 _TRANSIENT: Final = (Meaning.NO_LEADER, Meaning.NOT_REPLICATED, Meaning.BUSY)
 
 
@@ -34,9 +34,8 @@ class Step(Enum):
     """What a client does after a response."""
 
     FINISH = auto()
-    """This response is the result."""
     FOLLOW = auto()
-    """Send the request to `Call.node`."""
+    """Send the request to `RequestPolicy.node`."""
     LOG_IN = auto()
     """Renew the token (`Credentials.plan_login`), then send the request again."""
     REDIRECTED_AGAIN = auto()
@@ -58,20 +57,18 @@ class Login(NamedTuple):
 
     request: Request
     delay_s: float
-    """How long to wait first."""
 
 
 class Credentials:
     """The API key or the current token, shared by all requests of a client. The client sends one login at a time."""
 
     def __init__(self, access: Access, api_key: str, clock: Callable[[], float] = now) -> None:
-        """``api_key`` is ignored for systems that have none."""
+        """Hold the credentials of ``access``. ``api_key`` is ignored for systems that have none."""
         self.system = SYSTEMS[access.system]
         self.account = access.account
-        """With the latest token."""
         token = self.account.token if self.account else ""
         self.headers: Mapping[str, str] = self.system.headers(api_key if self.system.facts.takes_key else token)
-        """Of every request. Each login replaces the object."""
+        """Sent with every request. Each login replaces the object."""
         self.anonymous: Mapping[str, str] = self.system.headers("")
         self._clock = clock
         self._last_login = -inf
@@ -80,13 +77,13 @@ class Credentials:
         self._backoff_s = FIRST_BACKOFF_S
 
     def needs_login(self, sent: Mapping[str, str], meaning: Meaning) -> bool:
-        """Whether a new token can help a request that was ``sent`` with these headers. It adds no permissions."""
+        """Return whether a new token can help a request ``sent`` with these headers. A token adds no permissions."""
         return self.account is not None and (
             meaning is Meaning.LOGIN or (meaning is Meaning.FORBIDDEN and sent == self.anonymous)
         )
 
     def plan_login(self, sent: Mapping[str, str]) -> Login | Refusal | None:
-        """How to replace the headers that were ``sent``. None: another request has done so meanwhile."""
+        """Plan how to replace the headers that were ``sent``; None if another request already replaced them."""
         request = self.system.login(self.account) if self.account is not None and sent == self.headers else None
         if request is None:
             return None
@@ -126,21 +123,20 @@ class Credentials:
 
 
 class Call:
-    """Decides the steps of one request."""
+    """Tracks one request's redirect and login, and decides what to do after each response."""
 
     __slots__ = ("_credentials", "_logged_in", "_target_of", "node", "redirected")
 
     def __init__(self, node: str, credentials: Credentials, target_of: Callable[[str, str], str | None]) -> None:
-        """``target_of`` maps a ``Location`` and the node that sent it to a configured node."""
+        """Start at ``node``. ``target_of`` maps a ``Location`` and its sender to a configured node."""
         self.node = node
-        """Where the request goes next."""
         self.redirected = False
         self._credentials = credentials
         self._target_of = target_of
         self._logged_in = False
 
     def step(self, sent: Mapping[str, str], status: int, location: str, body: bytes) -> Step:
-        """What follows this response to the request, which was ``sent`` with these `Credentials.headers`."""
+        """Decide what follows this response. ``sent`` are the `Credentials.headers` that the request carried."""
         # Some stores name their leader with a 301 or 302. The request is repeated there unchanged.
         if status in FOLLOWED or (status in (301, 302) and self._credentials.system.facts.is_plugin):
             target = self._target_of(location, self.node)

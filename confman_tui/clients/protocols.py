@@ -24,12 +24,12 @@ _TOO_OLD = re.compile(r"3\.[0-3]\.")
 
 @dataclass(slots=True)
 class Served:
-    """What the endpoints that responded as etcd can do."""
+    """Which protocols the etcd endpoints serve."""
 
     version: str | None = None
-    """None: no endpoint did. Empty: they tell it only after a login."""
+    """None if no endpoint responded as etcd; empty if the version needs a login."""
     lacking: dict[str, str] = field(default_factory=dict)
-    """By protocol, an endpoint that serves only the other one."""
+    """For each protocol that is not served everywhere, an endpoint without it."""
 
 
 class _NotServedError(Exception):
@@ -86,7 +86,7 @@ async def _version(client: ConfmanClient, node: str) -> str:
 
 
 async def _is_peer(client: ConfmanClient, node: str) -> bool:
-    """Whether it is the port for Raft traffic, which serves gRPC too but must not get load."""
+    """Return whether this is the port for Raft traffic, which serves gRPC too but must not get load."""
     with suppress(ClusterError):
         return (await client.invoke(node, Request("GET", "/raft/probing"))).status == 200
     return False

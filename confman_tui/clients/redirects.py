@@ -1,9 +1,7 @@
-"""Decides which configured node a redirect means. This decision keeps the API key within the cluster. Pure.
+"""Maps a redirect to a configured node, which keeps the API key within the cluster.
 
-Neither HTTP client follows redirects by itself. A 307 or 308 is followed once, by sending the same request again to the
-configured node that its ``Location`` means; the API key goes to no other host. The new request consists of the
-configured node's URL and the original path, never of text from the ``Location`` (in which Confman leaves the path
-unescaped: contract, odd_cases.json). So even a misread target can't lead anywhere else.
+The repeated request uses the configured node's URL and the original path, never text from the ``Location`` (in which
+Confman leaves the path unescaped). So even a misread target can't lead anywhere else.
 """
 
 from __future__ import annotations
@@ -20,13 +18,10 @@ FOLLOWED: Final = frozenset((307, 308))
 OTHERS: Final = frozenset((301, 302, 303))
 """Redirects that turn a write into a read: never followed."""
 NO_LOCATION: Final = "no Location"
-"""The result of `cleaned` for a missing or empty ``Location``."""
 
 NO_OTHERS: Final[Mapping[str, str]] = MappingProxyType({})
-"""A table without any other names."""
 
 _LONGEST = 2048
-"""Most characters of a ``Location``; a longer one means no node."""
 _SHOWN = 80
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*:")
 _CONTROL = re.compile(r"[\x00-\x1f\x7f]")
@@ -37,21 +32,10 @@ _LOOPBACKS: Final = ("localhost", "127.0.0.1", "[::1]")
 def target_of(
     location: str, request_url: str, nodes: Sequence[str], others: Mapping[str, str] = NO_OTHERS
 ) -> str | None:
-    """The configured node that a ``Location`` means, or None. Never raises.
+    """Return the member of ``nodes`` that a raw ``Location`` header points to, or None. Never raises.
 
-    Scheme, host and port must be a node's, after normalising (case, default ports, a trailing dot, IPv6), or a name
-    that nodes were heard to use for one. An address with a user, a password, a control character, a blank or a
-    backslash means no node, however a browser would read it.
-    A relative reference (RFC 3986, 4.2) means the node that answered, or with ``//`` one under its scheme.
-
-    Args:
-        location: the unchanged header; empty if there was none.
-        request_url: the URL of the request, or its node, to which a relative ``Location`` refers.
-        nodes: base URLs of the configured nodes.
-        others: what other names mean (`confman_tui.clients.node_names.NodeNames.others`).
-
-    Returns:
-        The node as written in ``nodes``.
+    The normalised address must be a node's, or one of the aliases in ``others``. One with a user, a control character,
+    a blank or a backslash matches no node. A relative reference is resolved against ``request_url``.
     """
     location = location.strip(" \t")
     if not location or len(location) > _LONGEST or _CONTROL.search(location):
@@ -67,10 +51,7 @@ def target_of(
 
 
 def cleaned(location: str) -> str:
-    """A ``Location`` for display: its address if it has one, else its beginning.
-
-    Printable ASCII, at most 80 characters, without user, password, query and fragment.
-    """
+    """Format a ``Location`` as at most 80 printable ASCII characters, without user, password, query or fragment."""
     text = location.strip()[:_LONGEST]
     if not text:
         return NO_LOCATION
@@ -85,7 +66,6 @@ def cleaned(location: str) -> str:
 
 
 def _absolute(location: str, request_url: str) -> str | None:
-    """The absolute URL of a ``Location``, with path and query unchanged; None if it is not an HTTP URL."""
     if location[:2] == "//":
         return f"{request_url.partition('://')[0]}:{location}"
     scheme = _SCHEME.match(location)
@@ -99,13 +79,11 @@ def _absolute(location: str, request_url: str) -> str | None:
 
 
 def _is_plain(url: str) -> bool:
-    """Whether the address in a URL is unambiguous for every parser."""
     authority = re.split(r"[/?#]", url.partition("://")[2], maxsplit=1)[0]
     return authority.isascii() and not any(char in authority for char in "@\\ %")
 
 
 def _by_loopback(node: str, known: dict[str, str]) -> str | None:
-    """The configured node on this machine's loopback that another loopback name means."""
     scheme, _, rest = node.partition("://")
     host, _, port = rest.rpartition(":")
     if host not in _LOOPBACKS:

@@ -11,22 +11,12 @@ from confman_tui.clients.leader_requests import StoppedError
 _T = TypeVar("_T")
 
 GRACE_S = 0.5
-"""How long work in progress may continue after a stop: most answers come within this time, and are then not lost."""
+"""How long work may continue after a stop, so that most responses in flight are not lost."""
 LETS_GO_WITHIN_S = 0.7
-"""How long cancelled work may take to close its connections or undo its writes."""
 
 
 async def unless_stopped(work: Awaitable[_T], stop: asyncio.Event, grace_s: float = GRACE_S) -> _T:
-    """The work's result. After a stop it has a moment to end, and is then cancelled.
-
-    Args:
-        work: a coroutine or a future.
-        stop: set to request the stop.
-        grace_s: how long the work may continue after it, in seconds.
-
-    Raises:
-        StoppedError: the work was cancelled.
-    """
+    """Return the work's result. ``grace_s`` after ``stop`` is set, cancel the work and raise StoppedError."""
     task = asyncio.ensure_future(work)
     stopped = asyncio.ensure_future(stop.wait())
     try:

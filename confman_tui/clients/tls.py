@@ -39,13 +39,12 @@ class TlsOptions:
     cert_file: str | None = None
     """Absolute path of this program's own certificate, in PEM, for nodes that ask for one."""
     key_file: str | None = None
-    """The same of its private key; None: it is in ``cert_file``."""
+    """Absolute path of the private key; None: it is in ``cert_file``."""
     server_name: str | None = None
     """Sent as SNI and required in the nodes' certificates; None: the host of each address."""
 
     @classmethod
     def of(cls, settings: Settings) -> TlsOptions:
-        """The options according to the settings."""
         ca, cert, key = (
             str(file.absolute()) if file is not None else None
             for file in (settings.ca_file, settings.cert_file, settings.key_file)
@@ -53,30 +52,23 @@ class TlsOptions:
         return cls(ca, settings.insecure, cert, key, settings.tls_server_name)
 
     def check(self) -> None:
-        """Read the files that are named. Raises UsageError, as `make_context` does."""
+        """Raise UsageError if a certificate or key file can't be used."""
         if self.ca_file is not None or self.cert_file is not None:
             make_context(self)
 
 
 MACHINE_CAS: Final = TlsOptions()
-"""The default: the CAs of this machine."""
 _HTTP2_TWINS: Final[WeakKeyDictionary[ssl.SSLContext, Callable[[], ssl.SSLContext]]] = WeakKeyDictionary()
 
 
 def needs_tls(nodes: Iterable[str]) -> bool:
-    """Whether any of these nodes (base URLs) speaks TLS."""
     return any(node.startswith("https:") for node in nodes)
 
 
 def make_context(options: TlsOptions, kind: type[ssl.SSLContext] = ssl.SSLContext) -> ssl.SSLContext:
-    """A context for connections to nodes. It takes some 20 ms to read this machine's CAs, so make one and share it.
+    """Make a TLS context of class ``kind`` (gevent has its own), or raise UsageError for an unusable file.
 
-    Args:
-        options: which certificates to accept.
-        kind: the class of the context, for libraries with their own (gevent).
-
-    Raises:
-        UsageError: the file of CAs can't be used; names it and the setting that it came from.
+    Reading this machine's CAs takes some 20 ms, so share the context.
     """
     context = kind(ssl.PROTOCOL_TLS_CLIENT)
     _HTTP2_TWINS[context] = cache(partial(make_context, options, kind))
@@ -104,20 +96,22 @@ def make_context(options: TlsOptions, kind: type[ssl.SSLContext] = ssl.SSLContex
 
 
 def http2_context(context: ssl.SSLContext) -> ssl.SSLContext:
-    """A context like one from `make_context`, which negotiates HTTP/2. It is a second one because ALPN is a property of
-    the context, and metrics are still read over HTTP/1.1. For any other context, it trusts no CA."""
+    """Return an HTTP/2 copy of a context from `make_context`; for any other context, one that trusts no CA.
+
+    A copy is needed because ALPN is set per context, and metrics are still read over HTTP/1.1.
+    """
     twin = _HTTP2_TWINS.get(context, plain_context)()
     twin.set_alpn_protocols(["h2"])
     return twin
 
 
 def plain_context() -> ssl.SSLContext:
-    """A context without CAs, which takes no time to make: for libraries that require one although no node uses TLS."""
+    """Make a cheap context without CAs, for libraries that require one although no node uses TLS."""
     return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 
 
 def context_for(nodes: Iterable[str], options: TlsOptions) -> ssl.SSLContext:
-    """The context for these nodes, with CAs only if one of them uses TLS. Raises as `make_context` does."""
+    """Return `make_context`'s result if any node uses TLS, and otherwise `plain_context`'s."""
     return make_context(options) if needs_tls(nodes) else plain_context()
 
 
@@ -137,7 +131,6 @@ def _pin_server_name(context: ssl.SSLContext, name: str) -> None:
 
 
 def _present(context: ssl.SSLContext, cert: str, key: str | None) -> None:
-    """Have the nodes shown this program's own certificate. Raises UsageError."""
     for flag, file in (("--cert", cert), ("--key", key)):
         if file is not None and not Path(file).is_file():
             raise UsageError(f"{flag}: {file!r} is not a file")
@@ -157,7 +150,6 @@ def _present(context: ssl.SSLContext, cert: str, key: str | None) -> None:
 
 
 def _load(context: ssl.SSLContext, path: Path, source: str) -> None:
-    """Trust the CAs of a PEM file. Raises UsageError."""
     shown = f"{source}: {str(path)!r}"
     try:
         if not path.is_file():
@@ -182,15 +174,13 @@ def _load(context: ssl.SSLContext, path: Path, source: str) -> None:
 
 
 def _mended(data: bytes) -> str | bytes:
-    """Certificates from a file that OpenSSL can't read: joined of two without a line end between them, saved by an
-    editor with a byte order mark, or in DER."""
+    """Make a CA file loadable if it is DER, has a byte order mark, or lacks a line end between certificates."""
     if b"-----BEGIN" not in data.replace(b"\0", b""):
         return data
     return decoded(data).replace("----------", "-----\n-----").encode("ascii", "ignore").decode()
 
 
 def wants_certificate(error: ssl.SSLError) -> bool:
-    """Whether a node refused this program because of its own certificate, or because it has none."""
     reason = error.reason or ""
     return "ALERT" in reason and ("CERTIFICATE" in reason or "UNKNOWN_CA" in reason)
 
@@ -200,7 +190,7 @@ _NOT_TLS = ("", "wrong version number", "record layer failure", "packet length t
 
 
 def tls_failure(error: ssl.SSLError) -> str:
-    """Why TLS with a node failed, in words that can follow the node's name."""
+    """Describe a TLS failure, in words that can follow the node's name."""
     if not isinstance(error, ssl.SSLCertVerificationError):
         reason = (error.reason or "").replace("_", " ").lower()
         if "certificate expired" in reason:

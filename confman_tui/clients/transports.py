@@ -9,7 +9,6 @@ from confman_tui.systems.interface import GRPC
 
 
 def transport_for(protocol: str, tls: ssl.SSLContext) -> LightTransport:
-    """A new transport for `Access.protocol`."""
     if protocol != GRPC:
         return LightTransport(tls)
     from confman_tui.clients.grpc.transport import GrpcTransport  # only now: protobuf costs each process memory

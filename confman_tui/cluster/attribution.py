@@ -1,4 +1,4 @@
-"""What the election meter needs to know about injected faults; `confman_tui.faults.fault_log` knows it."""
+"""The interface through which the election meter learns of injected faults; `FaultLog` implements it."""
 
 from __future__ import annotations
 
@@ -11,15 +11,12 @@ SLACK_S = 0.5
 
 
 class InjectedFaults(Protocol):
-    """The faults that this program injected."""
-
     @property
     def isolated(self) -> frozenset[str]:
         """Nodes that get no Raft messages: they respond, but can't agree on a leader."""
 
     def blame(self, old_leader: str, lost: float) -> Fault | None:
-        """The fault that explains why ``old_leader`` was lost at ``lost``: one on the leader, or one that removed the
-        quorum. Each fault explains only one election."""
+        """Return the fault on the leader or the quorum that explains its loss at ``lost``. Each is blamed once."""
 
     def suspect(self, lost: float) -> str:
-        """What else we did that may have cost a leader its leadership at ``lost``; empty if nothing."""
+        """Describe another action of ours that may have deposed a leader at time ``lost``; empty if none."""

@@ -14,12 +14,11 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import NO_ANSWER_STATES, STATE_WORDS, WELL_STATES, ClusterView, NodeState, NodeView
 
 DOWN_FOR_GOOD_S = 5.0
-"""A node without any valid answer for longer than this is not waited for: it may never come back."""
+"""A node without a valid response for longer than this is not waited for: it may never come back."""
 
 
 def why_behind(view: ClusterView, node: NodeView) -> str:
-    """Why a node has not caught up, in words that a duration can follow. Empty if it has: it is ready, names the
-    leader, and is in the leader's term."""
+    """Return why a node has not caught up, as text that a duration can follow; empty if it has."""
     if node.state in NO_ANSWER_STATES or node.state is NodeState.NOT_READY:
         return STATE_WORDS[node.state]
     if not node.ready:
@@ -37,23 +36,15 @@ def why_behind(view: ClusterView, node: NodeView) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Behind:
-    """A node that has not caught up."""
+    """A node that has not caught up, with the reason and the time since when."""
 
     node: str
     why: str
-    """In words, such as ``not ready``."""
     since: float
-    """The time since when, on the program's clock."""
     answers: bool
-    """Whether it gives valid answers."""
 
     def words(self, now: float, looked_since: float | None = None) -> str:
-        """``not ready for 30 s``; if the wait for it was longer than that, also how long the wait was.
-
-        Args:
-            now: the present.
-            looked_since: when the wait began.
-        """
+        """Return text such as ``not ready for 30 s``, plus the length of our wait if that was longer."""
         held = max(0.0, now - self.since)
         text = f"{self.why} for {held:.0f} s"
         if looked_since is not None and now - looked_since > held + 1.0:
@@ -62,18 +53,13 @@ class Behind:
 
 
 class CatchUp:
-    """Follows which nodes are behind. Needs some or all views of the cluster, in order."""
+    """Tracks which nodes are behind, and since when. Takes some or all views of the cluster, in order."""
 
     def __init__(self) -> None:
         self._since: dict[str, tuple[str, float]] = {}
 
     def behind(self, view: ClusterView, returned: Mapping[str, float] | None = None) -> tuple[Behind, ...]:
-        """The nodes that have not caught up.
-
-        Args:
-            view: what is known.
-            returned: when a node was brought back (resumed, healed or restarted): its state before does not count.
-        """
+        """Return the nodes that have not caught up, counting from ``restored_at`` at the earliest."""
         found = []
         for node in view.present:
             why = why_behind(view, node)
@@ -97,21 +83,11 @@ def awaited(
     wait_s: float,
     begun: float = 0.0,
 ) -> tuple[Behind, ...]:
-    """The nodes behind that are worth waiting for. There are none if fewer than a majority can come back, since no
-    leader can be elected then.
+    """Return the lagging nodes that are worth waiting for; none if no majority can come back.
 
-    A node that answers is waited for until it has been behind for ``wait_s`` in total, so one that was behind for
-    longer costs no time. A node without answers is waited for until it has been so for `DOWN_FOR_GOOD_S`, but not if it
-    was so before the run. A node that this program killed, paused or isolated, and did not bring back, is not waited
-    for.
-
-    Args:
-        behind: from `CatchUp.behind`.
-        membership: unlisted members are assumed to be up.
-        hurt: nodes with a fault caused by this program and not undone.
-        now: the present.
-        wait_s: ``--wait``, in seconds.
-        begun: when the run began.
+    A node is waited for until it has been behind for ``wait_s`` in total, or unresponsive for `GIVE_UP_AFTER_DOWN_S`.
+    Nodes that were down before the run began (``begun``) or still have an injected fault (``faulted``) are skipped.
+    Unlisted members are assumed to be up.
     """
     down_since = max(begun, now - DOWN_FOR_GOOD_S)
     able = [one for one in behind if one.node not in hurt and (one.answers or one.since > down_since)]

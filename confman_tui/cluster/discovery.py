@@ -15,7 +15,7 @@ from confman_tui.systems.interface import Status
 from confman_tui.systems.members import ListsMembers, MemberList
 
 TIMEOUT_S = 2.0
-"""How long one endpoint may take. One that responds later is checked by its polls."""
+"""Per endpoint. An endpoint that responds later is checked by its polls."""
 _BALANCER_PROBES = 5
 """Concurrent status requests, and so connections, that show whether different members respond at one endpoint."""
 
@@ -26,7 +26,7 @@ class MixedClustersError(UsageError):
 
 @dataclass(slots=True)
 class _Report:
-    """What one endpoint said."""
+    """One endpoint's status and member list."""
 
     endpoint: str
     status: Status | None = None
@@ -52,16 +52,10 @@ class _Report:
 async def read_membership(
     client: ConfmanClient, endpoints: Sequence[str], *, discover: bool = False, timeout_s: float = TIMEOUT_S
 ) -> Membership:
-    """The membership according to the best-informed endpoint; the endpoints themselves if none reports it.
+    """Read the membership from the best-informed endpoint, or assume that the endpoints are the members.
 
-    Args:
-        client: with the user's credentials.
-        endpoints: the given ones.
-        discover: add endpoints for the unlisted members.
-        timeout_s: for each endpoint.
-
-    Raises:
-        MixedClustersError: two endpoints belong to different clusters, or are the same member.
+    ``discover`` adds endpoints for unlisted members. Raises MixedClustersError if two endpoints belong to different
+    clusters or are the same member.
     """
     if not isinstance(client.system, ListsMembers):
         return Membership.assumed(endpoints)
@@ -79,7 +73,7 @@ async def read_membership(
 
 
 def discoverable(membership: Membership) -> dict[str, Member]:
-    """The unlisted members by the first of their advertised URLs that is safe to use."""
+    """Return the unlisted members, keyed by their first advertised URL that is safe to use."""
     found = {}
     for member in membership.unlisted:
         urls = [url for url in map(normalise, member.client_urls) if url and _is_usable(url, membership.endpoints)]
@@ -89,7 +83,7 @@ def discoverable(membership: Membership) -> dict[str, Member]:
 
 
 def _on_same_port(membership: Membership) -> dict[str, Member]:
-    """Consul advertises only a server's Raft address. Its HTTP port is usually the same on all hosts."""
+    """Guess the URLs of Consul servers, which advertise only a Raft address but usually share an HTTP port."""
     first = membership.endpoints[0]
     urls = {
         normalise(f"{first.partition(':')[0]}://{member.address.rpartition(':')[0]}:{port_of(first)}"): member
@@ -124,7 +118,7 @@ async def _query(client: ConfmanClient, endpoint: str, timeout_s: float) -> _Rep
 
 
 async def _is_balancer(client: ConfmanClient, report: _Report) -> bool:
-    """An endpoint that only the responding member advertises is that member's own, and needs no more requests."""
+    """Probe whether several members respond at an endpoint, unless only the responding member advertises it."""
     members = report.listed.members if report.listed else ()
     advertisers = [one.raft_id for one in members if report.endpoint in map(normalise, one.client_urls)]
     if report.status is None or report.status.proxy or advertisers == [report.raft_id]:

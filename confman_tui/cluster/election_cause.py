@@ -1,12 +1,11 @@
-"""Why a leader was replaced, as far as the polls of all nodes around that moment prove it. Pure.
+"""Determines why a leader was replaced, as far as the polls around that moment prove it. No I/O.
 
-A follower stands for election when it has not heard from its leader for an election timeout. So the question is why the
-leader's messages did not arrive. Either an injected fault explains it, or the leader's process had died or was silent,
-it left the cluster, or too few nodes were left to follow it. If none of this is so and the leader answered all polls in
-the meantime, only its messages were late or lost: the election was *spurious*, as happens in a loaded cluster.
+A follower campaigns when it has not heard from its leader for an election timeout. Either an injected fault explains
+that, or the leader died, hung, left the cluster or lost its quorum. If instead it responded to all polls, only its
+messages were late or lost: the election was *spurious*, as happens in a loaded cluster.
 
-Polls can't distinguish a heartbeat that was sent late from one that the network lost. They do show a leader that stays
-cut off by a *partition*: it learns of its successor late. Where polls are missing or unanswered, no cause is claimed.
+Polls can't tell a late heartbeat from a lost one. They do show a *partition*: the leader learns of its successor late.
+Where polls are missing or failed, no cause is claimed.
 """
 
 from __future__ import annotations
@@ -22,15 +21,13 @@ from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.quorum import quorum_of
 
 GONE_S = 1.0
-"""A node that gave no answer for this long had stopped answering. This is the shortest usual election timeout: a
-shorter silence alone makes no follower stand for election."""
+"""A node that is silent for this long counts as gone. This is the shortest usual election timeout."""
 TOO_LATE_S = 0.5
-"""What began less than this before another node stood for election came too late to be the cause."""
+"""What began less than this before another node campaigned came too late to be the cause."""
 LOOK_BACK_S = 3.0
 """The longest usual election timeout: the missed message was due within this time before the election."""
 CUT_OFF_S = 1.0
-"""A leader that is connected to the others follows its successor at the next heartbeat. One that does so this much
-later had been cut off."""
+"""A leader that follows its successor this late was cut off: normally it follows at the next heartbeat."""
 ANSWERS_KEPT_S = 15.0
 _MOST_POLLS = 4_000
 _MOST_WRITES = 200
@@ -38,17 +35,16 @@ _MOST_WRITES = 200
 
 @dataclass(frozen=True, slots=True)
 class Answers:
-    """How the nodes answered during some seconds."""
+    """The nodes' polls and a sample of acknowledged writes over some seconds."""
 
     polls: Sequence[Poll] = ()
-    """All nodes' polls, including each one's last answer before that time."""
+    """Includes each node's last successful poll before the period."""
     writes: Sequence[tuple[str, float, float]] = ()
-    """(node, sent, acknowledged) of some of the writes: a node too busy to answer a poll in time may still accept
-    writes."""
+    """(node, sent, acknowledged). A node too busy to respond to a poll in time may still accept writes."""
 
 
 class AnswerLog:
-    """Keeps the answers of the last seconds."""
+    """Stores the polls and sampled writes of the last `RESPONSE_HISTORY_S`."""
 
     def __init__(self, timeout_s: float = LOOK_BACK_S) -> None:
         """``timeout_s``: the system's longest election timeout."""
@@ -59,7 +55,6 @@ class AnswerLog:
         self._writes: deque[tuple[str, float, float]] = deque(maxlen=_MOST_WRITES)
 
     def polled(self, poll: Poll) -> None:
-        """A poll ended."""
         polls = self._polls
         polls.append(poll)
         while polls[0].answered < poll.answered - ANSWERS_KEPT_S:
@@ -68,11 +63,10 @@ class AnswerLog:
                 self._last[old.node] = old
 
     def written(self, node: str, sent: float, acknowledged: float) -> None:
-        """A node acknowledged a write; one every few tenths of a second is enough."""
+        """Record an acknowledged write; a sample every few tenths of a second is enough."""
         self._writes.append((node, sent, acknowledged))
 
     def kept(self) -> Answers:
-        """All of them."""
         return Answers((*self._last.values(), *self._polls), tuple(self._writes))
 
 
@@ -82,27 +76,21 @@ class Evidence:
 
     old_leader: str
     nodes: int
-    """The cluster's number of voters."""
     leading_since: float
-    """When the old leader was first seen to lead."""
     lost: float
-    """When it was last seen to stop leading."""
     stood: float
-    """When a higher term was first seen: a node had stood for election."""
     led: float
-    """When the new leader was first seen to serve."""
     joined: float | None
     """When the old leader first named a leader in a higher term than its own; None: not yet."""
     answers: Answers
-    """From `LOOK_BACK_S` before ``stood`` until shortly after it."""
+    """From `LOOK_BACK_S` before ``campaigned_at`` until shortly after."""
     suspect: str = ""
     """What this program did shortly before that may have caused it, in words."""
     look_back_s: float = LOOK_BACK_S
-    """The system's longest election timeout, if that is longer."""
     stepped_down: bool = False
     """Whether the old leader gave up in its own term, as it does without a quorum."""
     left: bool = False
-    """Whether it left the cluster, or exited after stepping down, instead of following its successor."""
+    """Whether the old leader left the cluster, or exited after stepping down."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,23 +103,21 @@ class Judgement:
 
 @dataclass(frozen=True, slots=True)
 class _Silence:
-    """The time between two answers of a node."""
+    """The time between two responses of a node."""
 
     since: float
     """When the last answered poll was sent."""
     until: float
-    """When its next answer came, or the last known moment if there is none."""
+    """When the next response came, or the last known moment if there is none."""
     failed: tuple[Poll, ...]
-    """The polls in between."""
 
     @property
     def seconds(self) -> float:
-        """The longest time for which the node may have been silent."""
         return self.until - self.since
 
     @property
     def shown(self) -> bool:
-        """Whether unanswered polls cover most of it; otherwise it was not polled."""
+        """Whether failed polls cover most of the silence; otherwise the node was not polled."""
         return bool(self.failed) and self.failed[-1].answered - self.failed[0].sent >= self.seconds / 2
 
     @property
@@ -146,7 +132,6 @@ class _Silence:
 
 
 def judge(known: Evidence) -> Judgement:
-    """The cause of a change of leader, as far as the polls prove one."""
     silences = {node: _worst_silence(known, node) for node in {poll.node for poll in known.answers.polls}}
     own = silences.get(known.old_leader)
     if own is None:
@@ -171,7 +156,7 @@ def judge(known: Evidence) -> Judgement:
 
 
 def _cause_of_live_leader(known: Evidence, answers: str, away: int, responding: int) -> Judgement:
-    """Tell why a leader that kept responding was replaced; ``answers``: how it responded."""
+    """Determine why a leader that kept responding was replaced; ``answers`` describes its responses."""
     if known.suspect:
         return _unknown(f"{answers}, but {known.suspect}")
     if known.joined is None and any(
@@ -193,7 +178,6 @@ def _cause_of_live_leader(known: Evidence, answers: str, away: int, responding: 
 
 
 def _ended_before(known: Evidence) -> bool:
-    """Whether the old leader's process ended before the new term, however short the election timeout is."""
     return any(
         poll.node == known.old_leader and poll.kind is PollKind.REFUSED and known.lost <= poll.sent < known.stood
         for poll in known.answers.polls
@@ -205,13 +189,7 @@ def _unknown(evidence: str) -> Judgement:
 
 
 def _silences(answers: Iterable[tuple[float, float]], failed: Sequence[Poll], ends: float) -> Iterator[_Silence]:
-    """The times between the answers of one node, the last one until ``ends``.
-
-    Args:
-        answers: when each poll was sent and answered: the node was alive at some moment between the two.
-        failed: the unanswered polls, by the time they were sent.
-        ends: the last known moment.
-    """
+    """Yield the periods between one node's responses, given as (sent, received), up to ``ends``."""
     kept: list[tuple[float, float]] = [(ends, ends)]
     for sent, came in sorted(answers, reverse=True):
         # an answer that came after a later poll's answer adds nothing
@@ -223,8 +201,7 @@ def _silences(answers: Iterable[tuple[float, float]], failed: Sequence[Poll], en
 
 
 def _worst_silence(known: Evidence, node: str) -> _Silence | None:
-    """Of the silences that can have made another node stand for election, the one that explains most; None if there is
-    no poll from that time."""
+    """Return the node's silence that best explains the election; None if it was not polled then."""
     begins = max(known.leading_since, min(known.lost, known.stood) - known.look_back_s)
     polls = [poll for poll in known.answers.polls if poll.node == node]
     failed = sorted((poll for poll in polls if poll.kind is not PollKind.ANSWER), key=lambda poll: poll.sent)
@@ -248,7 +225,6 @@ def _worst_silence(known: Evidence, node: str) -> _Silence | None:
 
 
 def _others_answered(known: Evidence, own: _Silence) -> bool:
-    """Whether another node answered a poll that was sent while the old leader was silent."""
     return any(
         poll.node != known.old_leader and poll.kind is PollKind.ANSWER and own.failed[0].sent <= poll.sent < own.until
         for poll in known.answers.polls
@@ -256,7 +232,7 @@ def _others_answered(known: Evidence, own: _Silence) -> bool:
 
 
 def _wrote(known: Evidence, silences: Sequence[_Silence]) -> bool:
-    """Whether the old leader acknowledged a write, which takes a majority, while all these nodes were silent.
+    """Return whether the old leader acknowledged a write during all these silences.
 
     Writes after it was lost don't count: a restarted node votes before it responds to polls.
     """
@@ -266,14 +242,13 @@ def _wrote(known: Evidence, silences: Sequence[_Silence]) -> bool:
 
 
 def _silence_words(known: Evidence, silence: _Silence) -> str:
-    """``did not answer for 2.1 s``; for a silence that continued, its length when another node stood for election."""
+    """Return text such as ``did not answer for 2.1 s``, counting at most until another node campaigned."""
     if silence.until <= known.stood:
         return f"did not answer for {silence.seconds:.1f} s"
     return f"had not answered for {known.stood - silence.since:.1f} s when another node campaigned"
 
 
 def _answer_words(known: Evidence, own: _Silence) -> str:
-    """``the old leader answered all 14 polls of the 3 s before, the slowest after 212 ms``."""
     since, until = known.stood - known.look_back_s, known.stood
     asked = [one for one in known.answers.polls if one.node == known.old_leader and since <= one.sent < until]
     answers = [poll.answered - poll.sent for poll in asked if poll.kind is PollKind.ANSWER]

@@ -1,4 +1,4 @@
-"""Measures each election from facts, faults, writes and the passing of time; returns `Election` values. Pure."""
+"""Measures each election from cluster changes, faults and writes. No I/O."""
 
 from __future__ import annotations
 
@@ -19,36 +19,24 @@ FOLLOWING_LIMIT_S = 10.0
 """How long after the new leader serves to wait for the others' agreement and the first write."""
 
 _READS_KEPT = 12_000
-"""Most intervals kept: ten minutes at 50 ms each."""
+"""Ten minutes at 50 ms each."""
 
 
 class ElectionMeter:
-    """Measures each election from its cause to the recovery of the throughput.
+    """Measures each election from its cause to the recovery of the throughput. Not thread-safe.
 
-    An election begins when the leader is lost and is over when a node serves as leader, a write was acknowledged and
-    all live nodes agree. Its origin is this program's fault, if one explains it: a fault of the old leader, or one that
-    left too few nodes for a majority. Otherwise it is the last moment at which the old leader was seen to work. A
-    leader that comes back by itself counts too (new leader = old leader): a disruption, with or without a new term. A
-    leader that falls before any write was acknowledged under it belongs to the same election, as does a second fault in
-    it.
+    An election lasts from the loss of the leader until a leader serves, a write is acknowledged and all live nodes
+    agree. It is timed from the injected fault that explains it, or else from when the old leader last worked. A leader
+    that comes back by itself counts too. A second fault, or a leader that falls before any write was acknowledged,
+    belongs to the same election.
 
-    Writes missed: the rate before, times the time from the origin to the recovery (`recovery`), less the
-    acknowledgements within it.
-
-    All methods belong to one thread. `fact` and `tick` return elections, each once when it is over and once more when
-    its recovery is known.
+    `on_fact` and `tick` return each election twice: when it is over, and when its recovery is known.
     """
 
     def __init__(
         self, faults: InjectedFaults, writes: WriteStream, timeout_s: float = 0.0, *, transfers: bool = False
     ) -> None:
-        """
-        Args:
-            faults: what this program did to the nodes.
-            writes: the stream of writes, drained before each `tick`.
-            timeout_s: the system's longest election timeout.
-            transfers: whether the system's leaders can hand over.
-        """
+        """``timeout_s`` is the system's longest election timeout; ``transfers``: whether leaders can hand over."""
         self._writes = writes
         self._view: ClusterView | None = None
         self._causes = faults
@@ -66,11 +54,10 @@ class ElectionMeter:
 
     @property
     def under_way(self) -> bool:
-        """Whether an election is in progress: the leader is lost, and the cluster has not recovered yet."""
         return self._open is not None and self._open.ended is None
 
     def load_changed(self, at: float) -> None:
-        """Writers start, stop or change in number: throughput before and after can't be compared."""
+        """Record a change in the number of writers: throughput before and after can't be compared."""
         self._load_since = at
         if self._open is not None and self._open.ended is not None:
             self._open = None
@@ -78,26 +65,23 @@ class ElectionMeter:
             self._open.load_since = at
 
     def reads(self, start: float, end: float, ok: int, failed: int) -> None:
-        """Reads that ended within [start, end). An interval that overlaps an election counts in proportion."""
+        """Record the reads that ended in [start, end). They count toward an election by their overlap."""
         self._reads.append((start, end, ok, failed))
 
     def polled(self, poll: Poll) -> None:
-        """A poll ended: after the facts that it gave."""
+        """Record a poll, after the facts that it produced."""
         self._answers.polled(poll)
         if self._open is not None:
             self._open.polled(poll, self._answers)
 
     def agreed(self, on: str | None, since: float | None) -> None:
-        """The leader that all answering nodes name in the highest term, even if it does not serve yet, and since when:
-        `ViewMachine.agreed_on` and `agreed_since`, after each poll. Without this, agreement is known only from its
-        fact, which comes once that node serves."""
+        """Record `ViewMachine.agreed_on` and `agreed_since` after each poll: nodes may agree before a leader serves."""
         if not self._causes.isolated:
             self._agreed = None if on is None or since is None else (on, since)
             self._note_agreement()
 
     def viewed(self, view: ClusterView) -> None:
-        """The view after a poll. While a node is isolated, which answers but agrees with no other, the view shows the
-        agreement of the others."""
+        """Take the view after a poll. While a node is isolated, the agreement of the others is read from it."""
         self._view, opened = view, self._open
         # A fault may be confirmed only after the leader was lost.
         if opened is not None and opened.fault is None and opened.ended is None:
@@ -119,7 +103,6 @@ class ElectionMeter:
         self._note_agreement()
 
     def fact(self, fact: Fact) -> tuple[Election, ...]:
-        """A change of the cluster."""
         seen = Step(fact.at, fact.uncertainty_s)
         ended: tuple[Election, ...] = ()
         if fact.kind is FactKind.LEADER_LOST and fact.node is not None:
@@ -138,7 +121,7 @@ class ElectionMeter:
         return ended
 
     def tick(self, now: float) -> tuple[Election, ...]:
-        """Update the measurement; to be called after each `WriteStream.drain`."""
+        """Update the measurement; call after each `WriteStream.drain`."""
         for node, (sent, acknowledged) in self._writes.latest.items():
             self._answers.written(node, sent, acknowledged)
         opened = self._open
@@ -149,7 +132,7 @@ class ElectionMeter:
         return self._recover(opened, now)
 
     def unfinished(self) -> Election | None:
-        """The election in progress, as far as it is known: for a run that ends during one."""
+        """Return the election in progress as far as it is known, for a run that ends during it."""
         opened = self._open
         return self._figures(opened) if opened is not None and opened.ended is None else None
 
@@ -159,7 +142,7 @@ class ElectionMeter:
         suspect = self._causes.suspect(opened.lost.at)
         return opened.judged(figures, voters, self._answers, suspect, transfers=self._transfers)
 
-    # How an election goes
+    # Steps of an election
 
     def _on_lost(self, fact: Fact, node: str, seen: Step) -> tuple[Election, ...]:
         ended: tuple[Election, ...] = ()
@@ -181,7 +164,7 @@ class ElectionMeter:
         return ended
 
     def _last_sign_of_unlisted(self, last_named: float) -> float:
-        """Followers name a dead leader for up to an election timeout, so only a write proves that it still worked."""
+        """Return when an unlisted leader last worked. Followers name a dead leader, so only a write proves it."""
         written = self._writes.last_ack_before(last_named) or 0.0
         return min(last_named, max(written, last_named - self._election_timeout_s, self._leading_since))
 

@@ -1,4 +1,4 @@
-"""The values that an election is measured in: faults, stretches without writes, the election itself."""
+"""The data classes of elections, injected faults and write downtime."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Fault:
     at: float
     """When the signal was sent, the link cut, or the command started; in `FaultCaused`, when its effect was seen."""
     by: str = "you"
-    """Who asked for it: ``you`` (a key), ``drill``, ``schedule`` (``--faults``), ``exit``."""
+    """Who requested it: ``you`` (a key), ``drill``, ``schedule`` (``--faults``), ``exit``."""
     amount: float | None = None
     """Seconds that messages are late (`FaultKind.SLOW`), or the share of them that is lost (`FaultKind.LOSE`)."""
     command: FaultCommand | None = field(default=None, compare=False)
@@ -40,36 +40,33 @@ class WriteWindow:
     end: float | None
     """The first acknowledgement after; None while it lasts."""
     uncertainty_s: float
-    """By how much the time without possible writes may differ from `seconds`: half of what the attempts at both edges
-    leave open, plus the additional time that another client may see; see `WriteStream`."""
+    """Half the range between the lower and upper bound of `seconds`; see `outage_bounds`."""
     intended: int = 0
     """Writes started within the window."""
     longest_wait_s: float = 0.0
     """The longest wait of a write that finally succeeded."""
     likely_s: float | None = None
-    """The middle between the shortest and the longest possible time without possible writes."""
+    """The middle between the lower and upper bound of the downtime."""
     from_poll: bool = False
     """Set if there was no attempt to write before: ``start`` is then the last poll that showed a working leader."""
     stood_still_s: float = 0.0
-    """For how long this program itself did not run within it, at least: it was stopped, or had no core."""
+    """A lower bound on how long this program itself was stopped or without a core within the window."""
 
     @property
     def seconds(self) -> float | None:
-        """For how long writes were impossible, ± ``uncertainty_s``; None while it lasts. Shorter than from ``start`` to
-        ``end``, which includes the time until the next attempt at both edges."""
+        """The write downtime, ± ``uncertainty_s``; None while it lasts. Excludes waits for the next attempt."""
         if self.end is None:
             return None
         return self.end - self.start if self.likely_s is None else self.likely_s
 
 
 class ElectionCause(StrEnum):
-    """Why a leader was replaced; `confman_tui.cluster.election_cause` judges it."""
+    """Why a leader was replaced."""
 
     INJECTED = "injected"
     """An injected fault: `Election.fault`."""
     NODE_GONE = "node_gone"
-    """Somebody else's doing: the old leader's process died or stopped answering, or too few nodes were left to follow
-    it."""
+    """Without an injected fault, the old leader died, hung or lost its quorum."""
     SPURIOUS = "spurious"
     """No fault: the old leader was alive and answering while another was elected. A heartbeat was late or lost."""
     UNKNOWN = "unknown"
@@ -80,14 +77,12 @@ class ElectionCause(StrEnum):
 
     @property
     def words(self) -> str:
-        """``node gone``."""
         return self.value.replace("_", " ")
 
 
 @dataclass(frozen=True, slots=True)
 class Election:
-    """One election, or a stall of the leader without one (`stalled`), with each step in seconds from its origin. None:
-    the step was not seen."""
+    """One election or leader stall, with each step in seconds from `origin`. None: the step was not seen."""
 
     origin: float
     """The injected fault's time or, without one, the last moment at which the old leader was seen to work."""
@@ -111,15 +106,12 @@ class Election:
     first_write_s: float | None
     """Until the first acknowledged write."""
     without_writes_s: float | None
-    """For how long writes were impossible (`WriteWindow.seconds`); None if that was too short to count. What
-    an independent client sees lies within this ± ``write_uncertainty_s``."""
+    """The write downtime, ± ``write_uncertainty_s``; None if too short to count."""
     uncertainty_s: float
-    """Uncertainty of the steps seen by polling, in seconds."""
+    """Of the steps seen by polling."""
     write_uncertainty_s: float
-    """Uncertainty of ``without_writes_s``, in seconds: half of the interval in which it lies."""
     detected_s: float | None = None
-    """Until the loss was known: the poll's answer had come, or its deadline had passed. `lost_s` says when it
-    happened."""
+    """Until a poll's response or timeout revealed the loss that `lost_s` dates."""
     intended_writes: int = 0
     longest_wait_s: float = 0.0
     reads_ok: int = 0
@@ -128,18 +120,17 @@ class Election:
     recover90_s: float | None = None
     """Until throughput was back at 90 % of what it was before, in seconds from the origin."""
     writes_missed: float | None = None
-    """Writes not served until then, against the rate before."""
+    """The shortfall of writes from the origin to `recover90_s`, compared with the rate before."""
     writes_from_poll: bool = False
-    """Whether ``without_writes_s`` counts from the last poll that showed a working leader, because there was no attempt
-    to write."""
+    """Whether the downtime counts from the last poll of a working leader, for lack of write attempts."""
     stuck_writes: int = 0
-    """Writes that were without an answer for more than a second after others had passed again."""
+    """Stalled requests: writes still pending more than a second after other writes succeeded again."""
     stuck_s: float = 0.0
-    """The longest time that one of them took, whatever became of it."""
+    """The longest duration of a stalled write, whatever its outcome."""
     stuck_on: str | None = None
-    """The nodes that kept them, with blanks between."""
+    """The nodes on which writes stalled, separated by spaces."""
     cause: ElectionCause | None = None
-    """None: nobody was elected (yet), or it was kept by a version that did not judge it."""
+    """None: nobody was elected (yet), or the run was saved by a version that did not determine causes."""
     evidence: str = ""
     """What speaks for the cause, in words."""
     transfer: bool = False
@@ -150,7 +141,7 @@ class Election:
 
     @property
     def stalled(self) -> bool:
-        """Whether the old leader goes on in its term: it was lost for a while, but no other was elected."""
+        """Whether the old leader was lost for a while but continues in its term."""
         if self.term_after is None:  # a client agent reports no term
             return self.new_leader is not None and self.new_leader == self.old_leader
         return self.new_leader is not None and self.term_after == self.term_before

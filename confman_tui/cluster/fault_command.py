@@ -7,16 +7,16 @@ from dataclasses import dataclass
 
 @dataclass(slots=True)
 class FaultCommand:
-    """What happens to it after its start is filled in as it becomes known."""
+    """A running or finished fault command. Its fields are filled in as they become known."""
 
     line: str
     """For display, without secrets."""
     returned: float | None = None
-    """When it had ended."""
+    """When the command exited."""
     seen: float | None = None
     """When its effect was first seen."""
     problem: str = ""
-    """What went wrong, to stand behind "the command"; empty if nothing did so far."""
+    """The failure, as text that follows "the command"; empty if there is none so far."""
 
     @property
     def failed(self) -> bool:

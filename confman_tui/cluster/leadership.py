@@ -1,22 +1,16 @@
-"""Distinguishes the leader from stale leaders by the answers of all nodes. Pure.
+"""Tells the leader from stale leaders by the responses of all nodes. No I/O.
 
-`confman_tui.cluster.view` turns the changes found here into facts. The rules follow from a real Confman's answers
-around an election (CONFMAN.md, "What it says around an election"):
+The rules follow real responses (CONFMAN.md, "What it says around an election"). A response counts for the time when its
+poll was sent. Followers name a dead leader for seconds, and the next leader before it serves, so a node leads only once
+it says so itself.
 
-- An answer counts for the time when its poll was sent. A poll sent before the last one that counted for its node is
-  dropped.
-- Followers name a dead leader for seconds, and say that they are ready.
-- The next leader is named before it serves, so a node only counts as leader once it says ``role: leader`` itself.
-- A leader that was paused still says ``leader`` when it comes back, in its old term or even in the new leader's.
-- A leader that is cut off also keeps saying so. If too many others, polled later, know no leader or another one, it
-  can't have a majority.
-- A term can rise while the leader continues to serve, because a node that is cut off starts elections alone. So a
-  leader counts as long as a majority names it in its term, until a claim, a named leader or a majority of a higher term
-  appears.
-- A leader that we can't reach still leads while linearizable reads through its followers succeed.
-- Terms can be compared only within one history of the cluster. A node's term never falls, so when a majority answers
-  in lower terms than a leader was seen in before, the cluster was restored or made anew, and what was known of terms is
-  void.
+A resumed or cut-off leader still claims to lead, even in its successor's term; it does not if too many nodes, polled
+later, don't follow it. A cut-off node raises its term alone, so a leader counts while a majority names it in its term,
+until a higher term has a claim, a named leader or a majority. A leader that we can't reach still leads while
+linearizable reads through its followers succeed.
+
+A node's term never falls: if a majority reports lower terms than a past leader's, the cluster was restored or
+recreated, and earlier terms are void.
 """
 
 from __future__ import annotations
@@ -31,23 +25,21 @@ from confman_tui.cluster.unlisted_leader import serving_follower, witness
 from confman_tui.core.quorum import quorum_of
 
 _FIRST_HEARTBEATS_S = 0.5
-"""Answers of other nodes don't count against a new leader if they were polled before its first heartbeats can have
-reached them."""
+"""Polls sent before a new leader's first heartbeats can have arrived don't count against it."""
 _ANEW_S = 1.0
-"""A majority must answer in lower terms for this long if other nodes don't, before terms count as begun anew."""
+"""How long a majority (but not all nodes) must report lower terms before terms count as reset."""
 ELECTED_S = 3.0
-"""A node that says for longer than this that it follows a leader is not that leader: an elected node serves earlier."""
+"""A node that has followed a leader for longer than this is not that leader: an elected node serves sooner."""
 _REMNANT_S = 0.5
 """A leader that came back may name its successor while it still claims to lead, but not for this long."""
 _TERM_LAG_S = 0.5
 """How long a node may report an old term with a new leader."""
 _CLOCK_STEP_POLLS = 3
-"""If this many consecutive polls of a node seem to be sent before the last one that counted, they are not late answers:
-the clock has jumped back."""
+"""This many consecutive out-of-order polls of a node mean that the clock has jumped back."""
 
 
 class ClusterRecord:
-    """The knowledge about the cluster. Call `take` with a poll, then `settle_leader`, then `state_of` for each node."""
+    """Determines the leader and the nodes' states. Call `take` with a poll, then `update_leader`, then `state`."""
 
     def __init__(self, membership: Membership) -> None:
         self.nodes: dict[str, NodeRecord] = {}
@@ -56,13 +48,11 @@ class ClusterRecord:
         """The leader as the nodes name it. It stays the same when the leader gains or loses its endpoint."""
         self.set_membership(membership)
         self.term: int | None = None
-        """The highest term seen."""
         self.proven = -1
-        """The highest term that a node claimed, in which a leader was named, or that a majority has reached. No leader
-        of a lower term can serve."""
+        """The highest term with a claim, a named leader or a majority. No leader of a lower term can serve."""
         self.proven_since = 0.0
         self._proven_until = 0.0
-        """When the answer came that proved it."""
+        """When the response came that proved `proven_term`."""
         self._lower_since: float | None = None
         """Since when a majority has answered in lower terms."""
         self.leader: str | None = None
@@ -70,12 +60,11 @@ class ClusterRecord:
         self.leader_since = 0.0
         self.last_leader: str | None = None
         self.last_good: float | None = None
-        """When the last poll was sent in whose answer the present or last leader said that it leads."""
+        """When the last poll was sent in which the current or last leader claimed to lead."""
         self._reborn = False
-        """Whether all nodes were down at once: another cluster with lower terms may come back."""
+        """After all nodes were down at once, another cluster with lower terms may come back."""
 
     def set_membership(self, membership: Membership) -> None:
-        """Count votes by this membership from now on."""
         self.membership = membership
         for url in membership.endpoints:
             self.nodes.setdefault(url, NodeRecord(NodeView(url)))
@@ -105,7 +94,7 @@ class ClusterRecord:
     # Taking a poll
 
     def in_order(self, poll: Poll) -> bool:
-        """Whether the poll was sent after the last one that counted for its node."""
+        """Return whether the poll was sent after the last accepted poll of its node."""
         node = self.nodes[poll.node]
         if node.poll is None or poll.sent > node.poll.sent:
             node.dropped, node.drops = None, 0
@@ -123,8 +112,10 @@ class ClusterRecord:
         return True
 
     def premature(self, poll: Poll) -> bool:
-        """Whether it names the next leader with the last one's term, as etcd does until it has applied an entry of the
-        new term. Raft allows no second leader in a term, so such an answer counts only if the node keeps giving it."""
+        """Return whether the poll names the next leader with the old term, and so must be ignored for now.
+
+        etcd does this until it has applied an entry of the new term, but Raft allows only one leader per term.
+        """
         node = self.nodes[poll.node]
         by_id = poll.own_name is not None and poll.term == self.leader_term
         if not by_id or poll.leader in (None, self._leader_id):
@@ -135,7 +126,7 @@ class ClusterRecord:
         return 0 <= poll.sent - node.premature_since < _TERM_LAG_S
 
     def take(self, poll: Poll) -> bool:
-        """Take a poll that is `in_order`; True if all previous knowledge belonged to a cluster that is gone."""
+        """Record a poll that is `in_order`; return True if all earlier knowledge was of a cluster that is gone."""
         node = self.nodes[poll.node]
         node.poll = poll
         node.failing_since = None if node.answering else node.failing_since or poll.answered
@@ -203,7 +194,7 @@ class ClusterRecord:
         node.claim = node.term
 
     def _begun_anew(self, poll: Poll) -> bool:
-        """Whether terms have begun anew: a majority, asked after a higher term was proven, answers in lower ones."""
+        """Return whether a majority, polled after a higher term was proven, reports lower terms."""
         servers = [one for one in self.nodes.values() if not one.proxy and one.url not in self.membership.removed]
         lower = [one for one in servers if one.term < self.proven and one.answered_after(self._proven_until)]
         if len(lower) < quorum_of(len(servers)):
@@ -225,7 +216,7 @@ class ClusterRecord:
     # Who leads
 
     def votes(self, node: NodeRecord) -> int:
-        """How many other voters name it in its own term."""
+        """Count the other voters that name this node as leader in its term."""
         return sum(
             1
             for other in self._voters
@@ -233,14 +224,13 @@ class ClusterRecord:
         )
 
     def contested(self, node: NodeRecord) -> bool:
-        """Whether another node names a different leader in this node's term."""
+        """Return whether another node names a different leader in this node's term."""
         return any(
             other is not node and other.answering and other.term == node.term and other.names not in (None, node.url)
             for other in self.nodes.values()
         )
 
     def deserted(self, node: NodeRecord) -> bool:
-        """Whether too few nodes follow it for a majority, itself included."""
         since = node.claim_since + _FIRST_HEARTBEATS_S
         against = sum(
             1
@@ -250,7 +240,6 @@ class ClusterRecord:
         return len(self._voters) + self._unlisted_votes - against < self._quorum
 
     def says_leading(self, node: NodeRecord) -> bool:
-        """Whether it claims to lead: role leader, ready, and naming itself."""
         return node.answering and node.claims and node.ready and node.names == node.url
 
     def _leads(self, node: NodeRecord) -> bool:
@@ -307,7 +296,6 @@ class ClusterRecord:
     # What each node is
 
     def state(self, node: NodeRecord) -> NodeState:
-        """The node's state according to its present answer and those of the others."""
         poll = node.poll
         if node.url in self.membership.removed and node.url != self.leader:
             return NodeState.REMOVED
@@ -334,15 +322,13 @@ class ClusterRecord:
         return NodeState.FOLLOWER_OF_DEAD if self._names_dead(node) else NodeState.FOLLOWER
 
     def stands(self, node: NodeRecord) -> bool:
-        """Whether it leads or will soon: it was elected, and has not stepped down in this term."""
         state = self.state(node)
         return state is NodeState.LEADER or (state is NodeState.ELECTED and node.led_term != node.term)
 
     def _names_dead(self, node: NodeRecord) -> bool:
-        """Whether the leader that this follower names does not answer or no longer leads.
+        """Return whether the leader that this follower names is unresponsive or no longer leads.
 
-        Judged by when polls were sent: the follower's answer must be newer than the leader's loss, and the leader's
-        answers newer than its naming, because older answers of a newly named leader don't count against it.
+        The follower's poll must be newer than the leader's loss, and the leader's poll newer than its being named.
         """
         if node.poll is None or node.names == self.leader:
             return False

@@ -9,7 +9,7 @@ from confman_tui.cluster.states import Fact, FactKind
 
 
 def changes(before: Membership, after: Membership, at: float, uncertainty_s: float = 0.0) -> tuple[Fact, ...]:
-    """One fact for each difference; its ``detail`` is a whole sentence. The first member list is not a change."""
+    """Return a fact for each difference, with a sentence as ``detail``. The first member list is no change."""
     if not (before.reported and after.reported):
         return ()
     voters = len(after.voters)
@@ -42,7 +42,7 @@ def _differences(before: Membership, after: Membership) -> Iterator[tuple[FactKi
 
 
 def limitations(membership: Membership, *, discover: bool = False) -> Iterator[str]:
-    """What can't be observed or used with these endpoints, one sentence each."""
+    """Yield a sentence for each thing that can't be observed or used with these endpoints."""
     if membership.unreadable:
         yield f"the membership can't be read, so the given endpoints count as the cluster ({membership.unreadable})"
     if unlisted := membership.unlisted:

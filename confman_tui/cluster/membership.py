@@ -19,7 +19,7 @@ class Membership:
     endpoints: tuple[str, ...]
     """The only base URLs that may get requests: the given ones in their order, then the discovered ones."""
     members: tuple[Member, ...]
-    """Those with an endpoint first, in the same order."""
+    """Members with an endpoint come first, in the order of `endpoints`."""
     cluster_id: str = ""
     """etcd's cluster ID in hexadecimal; empty on other systems."""
     reported: bool = False
@@ -37,21 +37,17 @@ class Membership:
 
     @classmethod
     def assumed(cls, endpoints: Sequence[str], unreadable: str = "") -> Membership:
-        """The membership in which these endpoints are the voters."""
+        """Return a membership in which these endpoints are the voters."""
         members = tuple(Member(url, full_name(url), url, client_urls=(url,), endpoint=url) for url in endpoints)
         return cls(tuple(endpoints), members, unreadable=unreadable)
 
     def updated(
         self, listed: MemberList, raft_ids: Mapping[str, str], *, rejoin: bool = False, foreign: Collection[str] = ()
     ) -> Membership:
-        """The membership according to a member list.
+        """Return the membership according to a node's member list.
 
-        Args:
-            listed: from one node.
-            raft_ids: what each endpoint last called itself. Endpoints that did not name a present member are matched
-                by the advertised URLs.
-            rejoin: see `ListsMembers.members_rejoin`.
-            foreign: endpoints at which another cluster responds.
+        Endpoints are matched by the ID that they last reported (``raft_ids``), or else by advertised URL. Another
+        cluster responds at the ``foreign`` endpoints. For ``rejoin``, see `ListsMembers.members_rejoin`.
         """
         unlisted = {member.raft_id: replace(member, endpoint=None) for member in listed.members}
         matched = {url: unlisted.pop(raft_ids[url]) for url in self.endpoints if raft_ids.get(url) in unlisted}
@@ -84,12 +80,10 @@ class Membership:
 
     @property
     def voters(self) -> tuple[Member, ...]:
-        """The members that count for the quorum, listed or not."""
         return tuple(member for member in self.members if member.voter)
 
     @property
     def quorum(self) -> int:
-        """How many voters a write or an election needs."""
         return quorum_of(len(self.voters))
 
     @property
@@ -104,14 +98,14 @@ class Membership:
         return tuple(url for url in self.endpoints if url not in (*learners, *self.removed, *self.unidentified))
 
     def member(self, label: str | None) -> Member | None:
-        """The member with this endpoint or `Member.label`."""
+        """Return the member with this endpoint or `Member.label`."""
         return next((member for member in self.members if member.label == label), None)
 
     def votes(self, endpoints: Iterable[str]) -> int:
-        """How many voters are among these endpoints or labels."""
+        """Count the voters among these endpoints or labels."""
         labels = set(endpoints)
         return sum(member.label in labels for member in self.voters)
 
     def spare_votes(self, up: Iterable[str]) -> int:
-        """How many more voters may fail if only these are up; negative without a quorum."""
+        """Return how many more voters may fail if only ``up`` are up; negative without a quorum."""
         return self.votes(up) - self.quorum

@@ -9,40 +9,33 @@ from confman_tui.cluster.states import NodeView, Poll, PollKind
 
 @dataclass(slots=True)
 class NodeRecord:
-    """What is known of one node."""
+    """One node's latest poll, and the history needed to decide whether it leads."""
 
     view: NodeView
     poll: Poll | None = None
-    """The last poll that counted."""
+    """The last poll that was in order."""
     names: str | None = None
-    """The configured node that its present answer names as leader, or the named URL if it is not configured;
-    an unlisted leader's label where nodes name each other by ID."""
+    """The URL of the leader that it names, or an unlisted leader's label where nodes use IDs."""
     naming: tuple[str | None, int] = (None, -1)
     named_since: float = 0.0
-    """When the first poll was sent of the present unbroken series of answers that name this leader in this term."""
+    """Since when (time of sending) its polls have shown this leader and term."""
     idle_since: float | None = None
-    """When the first poll was sent of the present series in which it neither led nor was elected."""
     claim: int | None = None
-    """Term of its last claim to lead, until it says something else or its process ends."""
+    """Cleared when it reports another role or its process ends."""
     claim_since: float = 0.0
-    """When the first poll was sent of the present series of claims to this term."""
     jumped: bool = False
-    """Whether it went from leading an older term to leading this one without another answer in between, as a resumed
-    leader does."""
+    """Whether its claim went straight from an older term to this one, as a resumed leader's does."""
     jumped_until: float = 0.0
-    """When the answer with that jump came."""
     known_term: int = 0
-    """The highest term of its answers. A term never falls, so this remains valid while it does not answer."""
+    """The highest term that it reported. A term never falls, so this stays valid while it is down."""
     led_term: int | None = None
-    """The last term that it led."""
     void_term: int | None = None
-    """The term in which it stayed behind when the others' terms began anew."""
+    """The term in which it stayed when the other nodes' terms were reset."""
     raft_id: str | None = None
     """What it last called itself, on systems whose nodes say so."""
     premature_since: float | None = None
-    """When the first poll was sent of the present series that names a second leader for one term."""
+    """Since when it has named a second leader for one term."""
     failing_since: float | None = None
-    """When the first poll ended of the present series of failed ones."""
     dropped: Poll | None = None
     drops: int = 0
 
@@ -56,25 +49,22 @@ class NodeRecord:
 
     @property
     def term(self) -> int:
-        """The term of its present answer; -1 without one."""
+        """The term of its latest response; -1 if the poll failed."""
         return self.poll.term if self.poll is not None and self.poll.term is not None else -1
 
     @property
     def left_behind(self) -> bool:
-        """Whether it still belongs to a history that is over."""
+        """Whether it is still in a term from before the cluster was restored or recreated."""
         return self.void_term is not None and self.term == self.void_term
 
     @property
     def claims(self) -> bool:
-        """Whether it says that it leads."""
         return self.poll is not None and self.poll.role == "leader"
 
     def asked_after(self, at: float) -> bool:
-        """Whether its last poll was sent later than this."""
         return self.poll is not None and self.poll.sent > at
 
     def answered_after(self, at: float) -> bool:
-        """Whether it answers, and was asked later than this."""
         return self.answering and self.asked_after(at)
 
     @property
@@ -87,5 +77,5 @@ class NodeRecord:
 
     @property
     def leader_id(self) -> str | None:
-        """The leader exactly as it names it."""
+        """The leader exactly as the node reported it."""
         return self.poll.leader if self.poll is not None else None

@@ -1,4 +1,4 @@
-"""One election in progress: when each of its steps was seen. `election_meter` feeds it. Pure."""
+"""Records when each step of an election in progress was seen. No I/O."""
 
 from __future__ import annotations
 
@@ -17,27 +17,24 @@ LEFT_WITHIN_S = 3.0
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """A step of an election."""
+    """When a step of an election was seen: the time at which the poll was sent."""
 
     at: float
-    """When it was seen: the time at which the poll was sent."""
     uncertainty: float
     """How much earlier it may have happened, in seconds."""
 
 
 @dataclass(slots=True)
 class OpenElection:
-    """What is known about it so far, in absolute times."""
+    """What is known so far about an election in progress, in absolute times."""
 
     fault: Fault | None
-    """The fault that caused it, if this program did."""
     origin: float
-    """When it began."""
     old_leader: str
     term_before: int | None
     lost: Step
     lost_seen: float
-    """When the answer that showed the loss arrived."""
+    """When the response that showed the loss arrived."""
     term: Step | None = None
     claim: Step | None = None
     serving: Step | None = None
@@ -46,7 +43,7 @@ class OpenElection:
     new_leader: str | None = None
     term_after: int | None = None
     ended: Election | None = None
-    """Its figures, once only its recovery is still awaited."""
+    """The result, once only the recovery is still awaited."""
     load_since: float = 0.0
     """Since when the load had been constant when the leader was lost."""
     fell: float = 0.0
@@ -54,15 +51,14 @@ class OpenElection:
     leading_since: float = 0.0
     """When the old leader was first seen to lead."""
     joined: float | None = None
-    """When it first named a leader in a higher term than its own. A node that is cut off may raise its term alone."""
+    """When the old leader first named a leader in a higher term. A cut-off node may raise its term alone."""
     stepped_down: bool = False
     left: bool = False
-    """See `Evidence` for these two."""
+    """See `ElectionEvidence.left`."""
     answers: Answers | None = None
-    """The answers around the first sign of another leader, once they are complete."""
+    """The responses around the first sign of another leader, once they are complete."""
 
     def polled(self, poll: Poll, log: AnswerLog) -> None:
-        """A poll ended; ``log`` holds it and the earlier ones."""
         if poll.node == self.old_leader and self.joined is None:
             if poll.kind is not PollKind.ANSWER:
                 self.left = self.left or (self.stepped_down and poll.kind is PollKind.REFUSED and self.ended is None)
@@ -74,7 +70,7 @@ class OpenElection:
             self.answers = log.kept()
 
     def _is_after_its_term(self, poll: Poll) -> bool:
-        """Without terms: whether the old leader has stopped claiming to lead."""
+        """Return whether the old leader is in a higher term or, without terms, has stopped claiming to lead."""
         return poll.role != "leader" if poll.term is None else poll.term > (self.term_before or 0)
 
     @property
@@ -83,22 +79,15 @@ class OpenElection:
         return self.term or (self.claim if self.term_before is None else None)
 
     def removed(self, at: float) -> None:
-        """Note that the old leader is no longer a member."""
         self.left = self.left or self.serving is None or at - self.serving.at < LEFT_WITHIN_S
 
     def is_written(self, writes: WriteStream) -> bool:
-        """Whether a write was acknowledged and settled since the new leader was seen to serve."""
+        """Return whether a write was acknowledged and processed since the new leader began to serve."""
         until = writes.settled_until
         return self.serving is not None and until is not None and until > self.serving.at
 
     def figures(self, writes: WriteStream, reads: Iterable[tuple[float, float, int, int]]) -> Election:
-        """Its figures, as far as they are known.
-
-        Args:
-            writes: the stream of writes.
-            reads: (start, end, succeeded, failed) of periods; each counts in proportion to its overlap with the
-                election.
-        """
+        """Return the election as known so far. ``reads``: (start, end, succeeded, failed), weighted by overlap."""
         serving = self.serving
         steps = (self.lost, self.term, self.claim, serving, self.agree)
 
@@ -142,14 +131,9 @@ class OpenElection:
     def judged(
         self, figures: Election, voters: Collection[str], log: AnswerLog, suspect: str, *, transfers: bool
     ) -> Election:
-        """Its figures with its cause, if a leader was elected or an injected fault is known.
+        """Return the election with its cause, if a leader was elected or an injected fault is known.
 
-        Args:
-            figures: see `figures`.
-            voters: the labels of the cluster's voters.
-            log: the last answers.
-            suspect: see `Evidence.suspect`.
-            transfers: whether the system's leaders can hand over.
+        For ``suspect``, see `ElectionEvidence`; ``transfers``: whether the system's leaders can hand over.
         """
         if figures.stalled:
             return figures

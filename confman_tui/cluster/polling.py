@@ -1,8 +1,6 @@
-"""Asks each node for its status on a schedule, over one persistent connection per node.
+"""Polls each node's status over a persistent connection, in a task of its own so that none delays another.
 
-Each node has its own task, so that one without an answer delays no other. Polls follow a fixed grid of times: a late
-one does not shift the next ones, and a time that passes while a poll is in progress is skipped, so that a node never
-has two polls at once.
+Polls follow a fixed grid of times. A time that passes during a poll is skipped, so a node never has two at once.
 """
 
 from __future__ import annotations
@@ -36,28 +34,18 @@ from confman_tui.systems.interface import HTTP, UNKNOWN_CLIENT, Meaning, Request
 HANDSHAKES = 3
 """Round trips that a new connection takes at most: one for TCP, two for TLS."""
 STAGGER_S = 0.004
-"""Seconds between the polls of two nodes. If all were polled at once, each node's latency would include this program's
-work for the others."""
+"""Between the polls of two nodes, so that one node's latency excludes our work for the others."""
 IDENTIFY_EVERY_S = 2.0
-"""Least seconds between two logins for the polls of one node: a wrong password must not keep the cluster busy."""
+"""Per node: a wrong password must not keep the cluster busy."""
 
 Identify = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, str]]]
-"""See `confman_tui.clients.exchange.Exchange.headers_instead_of`."""
+"""Logs in at a node that rejected these headers, and returns new authentication headers."""
 
 
 def parse_answer(
     node: str, sent: float, answered: float, status: int, body: bytes, system: StatusReader = CONFMAN
 ) -> Poll | None:
-    """Make a `Poll` from an HTTP answer; None if the poll needs a further one. Never raises, whatever it contains.
-
-    Args:
-        node: base URL of the node asked.
-        sent: when the request was sent, in seconds on the program's clock.
-        answered: when the answer was complete.
-        status: HTTP status.
-        body: of the answer.
-        system: what the node is, or its reader.
-    """
+    """Make a `Poll` from an HTTP response; None if the poll needs a further request. Never raises."""
     try:
         said = system.status(status, body)
     except StatusError as error:
@@ -92,15 +80,15 @@ def parse_answer(
 
 
 class _AnswerRefusedError(Exception):
-    """An answer that is refused whatever its body contains. The text says why, and can follow the node's name."""
+    """A response that is rejected whatever its body contains. The message can follow the node's name."""
 
 
 class _StoodStillError(Exception):
-    """This process did not run while an answer was due: that it was not read says nothing of the node."""
+    """This process did not run while a response was due, so the timeout says nothing about the node."""
 
 
 def _refuse(status: int, headers: httpx.Headers, body: bytes) -> None:
-    """Raise _AnswerRefusedError for an answer that can't be a readiness answer: too large, compressed or a redirect."""
+    """Raise `_BadResponseError` if the response is too large, compressed or a redirect."""
     if len(body) > HEALTH_BYTES:
         raise _AnswerRefusedError(f"answers with more than {size_words(HEALTH_BYTES)}")
     if compression := compression_of(headers):
@@ -132,11 +120,10 @@ class _NodePoller:
         self._transport = transport_for(protocol, tls if tls is not None else plain_context())
         self._kept = False
         self._far = node.startswith("https:") or not is_loopback(node)
-        """Whether connecting and asking may take longer than the deadline, although each step is in time."""
+        """Whether connecting plus the request may exceed the deadline, although each step is in time."""
         self.forget()
 
     def forget(self) -> None:
-        """Rely on no earlier answer from the next poll on."""
         self._reader = self._system.status_reader()
 
     def _ask_with(self, identity: Mapping[str, str]) -> None:
@@ -162,7 +149,6 @@ class _NodePoller:
         return response.status_code, body
 
     async def poll(self) -> Poll:
-        """Poll once; give up when an answer misses the deadline."""
         sent, reader, poll, requests = self._clock(), self._reader, None, 0
         try:
             while poll is None:
@@ -170,7 +156,7 @@ class _NodePoller:
                 status, body = await self._ask(reader.status_request)
                 answered, was_kept, self._kept = self._clock(), self._kept, True
                 if self._far and not was_kept and answered - asked > self._deadline_s:
-                    sent = answered  # an answer counts for the time of its question: ask again, now that it is quick
+                    sent = answered  # a response counts for its time of sending: repeat, now that we are connected
                     continue
                 self._far = (answered - asked) * 2 * HANDSHAKES > self._deadline_s
                 poll = parse_answer(self._node, sent, answered, status, body, reader)
@@ -218,18 +204,10 @@ class Poller:
         identify: Identify | None = None,
         protocol: str = HTTP,
     ) -> None:
-        """
-        Args:
-            nodes: base URLs.
-            on_poll: called after each poll; must return at once. Its errors go to the loop's exception handler.
-            poll_s: seconds from one poll of a node to the next.
-            deadline_s: seconds after which a poll is given up.
-            on_late: called with a node whose answer has not come within `LATE_POLL_S`; must return at once.
-            clock: stamps the polls.
-            tls: which certificates are accepted; None: none.
-            system: what the nodes are.
-            identify: for nodes that tell their status only to known clients.
-            protocol: see `Access.protocol`.
+        """``on_poll`` and ``on_late`` (no response within `LATE_POLL_S`) must return at once.
+
+        Errors of ``on_poll`` go to the loop's exception handler. Without ``tls`` no certificate is accepted.
+        ``identify`` logs in at nodes that require it.
         """
         self._identify = identify
         self._tls = tls
@@ -242,12 +220,9 @@ class Poller:
         self._on_late = on_late
         self._clock = clock
         self.together = False
-        """Poll all nodes at the same moment. It holds up the load less often, which is visible in the p99 of a single
-        fast reader, and makes the latencies of polls longer."""
+        """Poll all nodes at once: interrupts the load less often (visible in its p99), but slows the polls."""
         self._first = 0.0
-        """When the present grid of polls began, on the loop's clock."""
         self._sleepers: dict[str, asyncio.Event] = {}
-        """Per node: wakes its task before its next poll is due."""
         self._tasks: list[asyncio.Task[None]] = []
         self._pollers: dict[str, _NodePoller] = {}
         self._terms: dict[str, int] = {}
@@ -256,14 +231,14 @@ class Poller:
         """Endpoints that get a new connection for each poll, which may lead to another member."""
 
     def start(self) -> None:
-        """Begin; needs a running event loop."""
+        """Start polling; needs a running event loop."""
         if not self._tasks:
             self._first = asyncio.get_running_loop().time()
             self._sleepers = {}
             self.add(self._nodes)
 
     def add(self, nodes: Sequence[str]) -> None:
-        """After `start`: also poll those of these nodes that are new."""
+        """Start polling any of these nodes that are new. Call after `start`."""
         self._nodes = tuple(dict.fromkeys((*self._nodes, *nodes)))
         for place, node in enumerate(self._nodes):
             if node not in self._sleepers:
@@ -276,7 +251,6 @@ class Poller:
 
     @property
     def poll_s(self) -> float:
-        """Seconds from one poll of a node to the next."""
         return self._poll_s
 
     def set_interval(self, poll_s: float) -> None:

@@ -44,50 +44,47 @@ class Poll:
     """One poll of one node and its outcome."""
 
     node: str
-    """Base URL of the node asked."""
     sent: float
-    """When it was sent. An answer counts for this time, not for the time when it came."""
+    """When it was sent. A response counts for this time, not for the time of its arrival."""
     answered: float
-    """When the answer came, or when the poll was given up."""
+    """When the response came, or when the poll was given up."""
     kind: PollKind
     ready: bool = False
-    """True for a 200 answer: the node knows a leader (not: writes go through)."""
+    """Whether the node knows a leader, which does not mean that writes succeed."""
     role: str = ""
-    """``leader`` or ``follower``, as the node says; empty without an answer."""
+    """``leader`` or ``follower``, as the node reports; empty without a response."""
     leader: str | None = None
     """The leader that the node names, normalised to a base URL."""
     term: int | None = None
     detail: str = ""
     """What went wrong, in words, as plain text (may hold a node's text: never show it as markup)."""
     own_name: str | None = None
-    """What the node calls itself, where its answer tells it: its address or its ID, in the same form as ``leader``."""
+    """The node's own address or ID, if it reports one, in the same form as ``leader``."""
     requests: int = 1
-    """How many it took."""
+    """The number of HTTP requests that the poll took."""
     identity: tuple[str, ...] = ()
     """This and the next two: see `confman_tui.systems.interface.Status`."""
     learner: bool = False
     proxy: bool = False
     vitals: Vitals | None = None
     check: MemberCheck | None = None
-    """The node's latest, on systems that offer one."""
+    """The node's latest linearizable read, on systems that offer one."""
     response: Poll | None = None
-    """If the endpoint is a load balancer: the poll as the member behind it answered it."""
+    """If the endpoint is a load balancer: the poll as attributed to the member that responded."""
     listed: ListedVoters | None = None
     """The node's latest, on systems that list their members."""
 
 
 class NodeState(StrEnum):
-    """A node's state according to its answers and those of the others."""
+    """A node's state according to its responses and those of the others."""
 
     UNKNOWN = "unknown"
-    """Not polled yet."""
     LEADER = "leader"
     """Says that it leads in the highest term seen, so it serves writes."""
     ELECTED = "elected"
     """Names itself as leader but does not say that it leads, so it does not serve yet."""
     FORMER_LEADER = "former_leader"
-    """Still names itself for a moment though it no longer leads: another node leads a higher term, or it stepped
-    down."""
+    """Still names itself as leader for a moment after it was replaced or stepped down."""
     FOLLOWER = "follower"
     LEARNER = "learner"
     """Follows a leader, but has no vote and refuses clients' requests."""
@@ -100,13 +97,13 @@ class NodeState(StrEnum):
     STALE_LEADER = "stale_leader"
     """Says that it leads, in a term lower than the highest seen."""
     NOT_READY = "not_ready"
-    """503: knows no leader."""
+    """Responds, but knows no leader."""
     REFUSED = "refused"
     SILENT = "silent"
     """Accepts connections but does not answer."""
     NOT_CONFMAN = "not_confman"
     WRONG = "wrong"
-    """Confman's format with impossible values, or any other error."""
+    """Responds in the system's format with impossible values, or fails in any other way."""
 
 
 FAILED_POLL_STATES: dict[PollKind, NodeState] = {
@@ -128,9 +125,9 @@ FAILED_STATES = frozenset(FAILED_POLL_STATES.values())
 NO_ANSWER_STATES = FAILED_STATES | {NodeState.UNKNOWN, NodeState.REMOVED}
 """Nothing valid is known of the node: it failed, was removed, or was not polled yet."""
 SILENT_STATES = NO_ANSWER_STATES - {NodeState.WRONG}
-"""No Confman has answered at the node's address. A node that gave a wrong answer did answer."""
+"""Nothing, or another kind of server, responds at the node's address."""
 UNREACHABLE_STATES = frozenset({NodeState.REFUSED, NodeState.SILENT})
-"""Nothing at all answers at the node's address."""
+"""Nothing at all responds at the node's address."""
 ALARMING_STATES = FAILED_STATES | {NodeState.STALE_LEADER}
 """States shown as an alarm: the node failed, or claims to lead but does not."""
 _NOT_SERVING = frozenset({NodeState.LEARNER, NodeState.REMOVED})
@@ -152,7 +149,6 @@ STATE_WORDS: dict[NodeState, str] = {
     NodeState.NOT_CONFMAN: "not recognised",
     NodeState.WRONG: "wrong answer",
 }
-"""The name of each state in the TUI, logs and reports."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -164,16 +160,16 @@ class NodeView:
     since: float | None = None
     """Since when it has been in this state."""
     term: int | None = None
-    """The term of its last answer."""
+    """The term of its last response."""
     ready: bool = False
     names_leader: str | None = None
-    """The leader that it names."""
+    """The leader that it reports."""
     latency_s: float | None = None
-    """Duration of its last answered poll, in seconds."""
+    """The duration of its last successful poll."""
     last_answer: float | None = None
-    """When the last answered poll was sent: the start of a silence."""
+    """When its last successful poll was sent."""
     detail: str = ""
-    """Last error in words; kept until the node answers again."""
+    """The last error, until the node responds again."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -182,7 +178,6 @@ class ClusterView:
 
     at: float
     nodes: tuple[NodeView, ...]
-    """In the order they were configured."""
     leader: str | None = None
     """The node that leads (says so, in the highest term seen), or None. It may be one that only its followers reach,
     and an unlisted one appears as its `Member.label`: send requests to `write_endpoint`."""
@@ -194,7 +189,6 @@ class ClusterView:
 
     @property
     def membership(self) -> Membership:
-        """The cluster's members at this moment."""
         return self.known_membership or Membership.assumed([view.node for view in self.nodes])
 
     @property
@@ -220,7 +214,7 @@ class ClusterView:
         return next((url for url in self.ready if self.node(url).names_leader == self.leader), None)
 
     def node(self, url: str) -> NodeView:
-        """The view of one node; KeyError when it is not among the configured ones."""
+        """Return the view of one node; raises KeyError if it is not configured."""
         for view in self.nodes:
             if view.node == url:
                 return view
@@ -228,8 +222,7 @@ class ClusterView:
 
     @property
     def stranger(self) -> str | None:
-        """The leader that all nodes name if it is not one of the configured nodes; otherwise None. This program does
-        not write to it, because the user has not named it."""
+        """The leader that all nodes name, if the user did not list it. This program never writes to it."""
         named = {view.names_leader for view in self.nodes if view.ready and view.state not in SILENT_STATES}
         only = next(iter(named)) if len(named) == 1 else None
         if self.leader is not None or only is None or any(view.node == only for view in self.nodes):
@@ -238,17 +231,16 @@ class ClusterView:
 
     @property
     def why_no_leader(self) -> str:
-        """Why `leader` is None, in words."""
         return "no node leads" if self.stranger is None else f"the leader, {self.stranger}, is not among --nodes"
 
     @property
     def answering(self) -> tuple[str, ...]:
-        """Nodes whose last answer was valid."""
+        """The nodes whose last response came from the expected system."""
         return tuple(view.node for view in self.nodes if view.state not in SILENT_STATES)
 
     @property
     def ready(self) -> tuple[str, ...]:
-        """Nodes that can serve reads: those that last answered with 200."""
+        """The nodes that can serve reads now."""
         return tuple(view.node for view in self.nodes if view.ready and view.state not in _NOT_SERVING)
 
     @property
@@ -263,7 +255,7 @@ class ClusterView:
 
 
 class FactKind(StrEnum):
-    """The kinds of changes in a cluster; each change makes one `Fact`."""
+    """The kind of a cluster change."""
 
     LEADER_LOST = "leader_lost"
     TERM_ADVANCED = "term_advanced"
@@ -283,7 +275,7 @@ class FactKind(StrEnum):
     NODE_DOWN = "node_down"
     NOT_ANSWERING = "not_answering"
     NODE_WRONG = "node_wrong"
-    """It answers, but not like Confman."""
+    """It responds, but not like the expected system."""
     NODE_BACK = "node_back"
     MEMBER_ADDED = "member_added"
     MEMBER_UPDATED = "member_updated"
@@ -312,4 +304,4 @@ class Fact:
     uncertainty_s: float = 0.0
     """How much earlier it may have happened: back to the node's previous poll, in seconds."""
     seen: float = 0.0
-    """When the answer that showed it came."""
+    """When the response that showed it came."""

@@ -1,7 +1,6 @@
 """Tells a leadership transfer from an election after a timeout. No I/O.
 
-Nodes don't report a transfer, so it is inferred: followers wait for an election timeout before they replace a leader,
-and a successor that leads sooner was asked to take over.
+Nodes don't report transfers, so a successor that leads sooner than an election timeout is taken as the sign of one.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ _LEADERLESS_S = 0.2
 
 
 def transfer_evidence(known: Evidence, election: Election) -> str:
-    """Why this election was a transfer; empty if it was not, or if nothing shows it."""
+    """Return the evidence that this election was a transfer, as text; empty if there is none."""
     fault, old_term = election.fault, election.term_before or 0
     if election.rounds != 1 or election.new_leader == election.old_leader:
         return ""
@@ -58,7 +57,7 @@ def transfer_evidence(known: Evidence, election: Election) -> str:
 
 
 def _wrote_throughout(known: Evidence, since: float) -> bool:
-    """Whether writes were acknowledged from then until the new term, with no room for an election timeout."""
+    """Return whether writes succeeded from ``since`` to the new term, with no room for an election timeout."""
     acknowledged = sorted(
         at for _, sent, at in known.answers.writes if since + _LEADERLESS_S < sent and at < known.stood - _LEADERLESS_S
     )
@@ -66,5 +65,5 @@ def _wrote_throughout(known: Evidence, since: float) -> bool:
 
 
 def _long_before(poll: Poll, known: Evidence) -> bool:
-    """Whether the poll was sent too early to have seen a transfer in progress."""
+    """Return whether the poll was sent too early to have seen a transfer in progress."""
     return known.leading_since + _LEADERLESS_S < poll.sent < known.stood - _LEADERLESS_S

@@ -8,14 +8,9 @@ from confman_tui.cluster.node_record import NodeRecord
 
 
 def witness(nodes: Collection[NodeRecord], min_term: int, known: tuple[str | None, int]) -> NodeRecord | None:
-    """The follower with the latest news of an unlisted leader, or None.
+    """Return the follower with the latest news of an unlisted leader; ``current_leader`` is (Raft ID, term).
 
     Only on systems whose nodes identify themselves: elsewhere an unknown name may be an alias of an endpoint.
-
-    Args:
-        nodes: all endpoints.
-        min_term: no leader of a lower term can serve.
-        known: the Raft ID and term of the present leader.
     """
     if known[0] is None and any(node.poll is None for node in nodes):
         return None

@@ -1,9 +1,6 @@
-"""The view of the cluster: a state machine that turns polls into states and facts. Pure: no clock, no network.
+"""A state machine that turns polls into node states and cluster changes (`Fact`). No I/O.
 
-`confman_tui.cluster.leadership` decides what the answers prove; here, each change becomes one fact.
-
-On a system that reports no terms, all responses count as those of one term, which is never shown. The leader is then
-the node that claims to lead and that most others name.
+On a system without terms, all responses count as one hidden term, and the leader is the claimant that most nodes name.
 """
 
 from __future__ import annotations
@@ -29,13 +26,10 @@ class ViewMachine:
     """Takes polls in the order in which they ended, and returns each change once, as a `Fact`."""
 
     def __init__(self, nodes: Membership | Sequence[str]) -> None:
-        """
-        Args:
-            nodes: the membership, or the endpoints of all voters.
-        """
+        """``nodes`` is the membership, or the endpoints of all voters."""
         self._known = ClusterRecord(nodes if isinstance(nodes, Membership) else Membership.assumed(nodes))
         self.names = self._known.names
-        """What the nodes' names for each other mean."""
+        """Maps the nodes' names for each other to endpoints."""
         self._short = short_names(self._known.nodes)
         self._elected: set[tuple[str, int]] = set()
         """Elections, split claims and stale leaders that were already reported."""
@@ -60,7 +54,7 @@ class ViewMachine:
 
     @property
     def membership(self) -> Membership:
-        """A new one takes effect on the nodes' states with the next poll."""
+        """The membership. A new value affects the nodes' states from the next poll on."""
         return self._known.membership
 
     @membership.setter
@@ -70,19 +64,17 @@ class ViewMachine:
 
     @property
     def last_good(self) -> float | None:
-        """When the last poll was sent in whose answer the present or last leader said that it leads: the origin of an
-        election without a fault. None before the first leader."""
+        """When a poll last showed the current or last leader leading; None before the first leader."""
         return self._known.last_good
 
     @property
     def agreed_on(self) -> str | None:
-        """The leader that every answering node names in the highest term, even if it does not serve yet; None while
-        they differ."""
+        """The leader, serving or not, that all responding nodes name in the highest term; None while they differ."""
         return self._agreed_on
 
     @property
     def agreed_since(self) -> float | None:
-        """Since when they do; None while they differ."""
+        """Since when the nodes have agreed on `agreed_on`."""
         return self._agreed_since
 
     @property
@@ -91,7 +83,6 @@ class ViewMachine:
         return self._known.leader_term if self._known.leader is not None and self._has_terms else None
 
     def view(self, at: float) -> ClusterView:
-        """The present view, with the time ``at``."""
         known = self._known
         since = known.leader_since if known.leader is not None else None
         views = tuple(node.view for node in known.nodes.values())
@@ -99,11 +90,7 @@ class ViewMachine:
         return ClusterView(at, views, known.leader, known.term if self._has_terms else None, since, membership)
 
     def apply(self, poll: Poll) -> tuple[Fact, ...]:
-        """Take one poll, and return the changes that it shows, in causal order.
-
-        A poll of an unconfigured node changes nothing, nor does one that was sent no later than another of the same
-        node that was already taken, nor one that is `ClusterRecord.premature`.
-        """
+        """Process a poll and return its changes in causal order. Ignores unknown nodes and stale or premature polls."""
         known = self._known
         self.changed = False
         if poll.node not in known.nodes or not known.in_order(poll) or known.premature(poll):
@@ -149,7 +136,7 @@ class ViewMachine:
         return "nobody" if node is None else self._short.get(node, node)
 
     def _note_answer(self, node: NodeRecord, poll: Poll, uncertainty: float) -> None:
-        """Update the polled node's view with its answer; a fact is returned if it began or ceased to answer."""
+        """Update the polled node's view, and emit a fact if the node began or ceased to respond."""
         before = node.view.state
         if poll.kind is PollKind.ANSWER:
             node.view = replace(
@@ -224,7 +211,7 @@ class ViewMachine:
         self._emit(FactKind.ELECTED, poll, uncertainty, named.url, term, how)
 
     def _note_claims(self, asked: NodeRecord, poll: Poll, uncertainty: float) -> None:
-        """Nodes that say "leader" but don't lead: two in the same term, or one of an older term."""
+        """Emit facts for nodes that claim to lead but don't: two in the same term, or one of an older term."""
         known = self._known
         for node in known.nodes.values():
             if node.view.state is not NodeState.STALE_LEADER or node.poll is None:
@@ -249,8 +236,7 @@ class ViewMachine:
                 self._emit(FactKind.STALE_LEADER, poll, own, node.url, node.term, against)
 
     def _note_elsewhere(self, poll: Poll) -> None:
-        """A leader at an address that nobody configured. A configured node whose own name was not heard yet looks the
-        same from its election until it serves."""
+        """Emit a fact for a leader at an unconfigured address, after a wait: a newly elected node can look the same."""
         if self._known.leader is not None:
             self._elsewhere, self._told_elsewhere = (None, 0.0), None
             return

@@ -1,8 +1,8 @@
-"""Decides how closely to watch the cluster: calm while all is well, alert after any sign of trouble.
+"""Decides how often to poll and probe the cluster. No I/O.
 
-Polls and probe writes take capacity of the nodes from the load. So while all is well, the watch is calm: few polls, and
-no probe during a run. The first sign of trouble makes it alert: polls and probe writes every 50 ms, until writes have
-been acknowledged again and all nodes have agreed for 3 s. Pure: times are arguments.
+Polls and probe writes take capacity from the load, so normally polls are few and there is no probe during a run. Any
+sign of trouble starts fast mode: polls and probe writes every 50 ms, until writes succeed and all nodes have agreed for
+3 s.
 """
 
 from __future__ import annotations
@@ -14,59 +14,49 @@ from confman_tui.cluster.states import FAILED_STATES, WELL_STATES, ClusterView, 
 DEFAULT_POLL_S = 0.25
 DEFAULT_POLL_ALERT_S = 0.05
 DEADLINE_S = 0.39
-"""By default, a poll without an answer for this long has failed. (A late answer is reported earlier.)"""
+"""The default timeout of a poll."""
 PROBE_TIMEOUT_S = 2.0
-"""Default deadline of a probe write."""
 PROBE_IDLE_S = 1.0
-"""Seconds between probe writes while calm and without a run."""
+"""Between probe writes in normal mode while no run is in progress."""
 PROBE_ALERT_S = 0.05
 WELL_FOR_S = 3.0
-"""How long everything must be well before the watch is calm again."""
+"""How long the cluster must be healthy before fast mode ends."""
 LATE_POLL_S = 0.2
-"""A poll's answer that takes longer is a sign of trouble."""
+"""A poll that takes longer is a sign of trouble."""
 LATE_WRITE_S = 0.2
-"""A write that is in flight for longer is a sign of trouble …"""
+"""A write is a sign of trouble if it is in flight for longer than this and `LATE_WRITE_TIMES` the recent p99."""
 LATE_WRITE_TIMES = 4.0
-"""… if that is also this many times the p99 of the last seconds: slow writes alone are not."""
 LATE_FIRST_WRITE_S = 1.0
-"""The same while it is not known yet how long writes take on this cluster."""
+"""Replaces `LATE_WRITE_S` while the cluster's write latency is not known yet."""
 
 
 def late_write_s(p99_s: float | None) -> float:
-    """For how long a write may be in flight before that is a sign of trouble, in seconds.
+    """Return how long a write may be in flight before that is a sign of trouble.
 
-    On a slow cluster a fixed limit would keep the watch alert: its probe writes slow down all writes, themselves too.
-
-    Args:
-        p99_s: p99 of the latencies in the last seconds; None if there were none.
+    A fixed limit would keep a slow cluster in fast mode, whose probe writes slow down all writes.
     """
     return LATE_FIRST_WRITE_S if p99_s is None else max(LATE_WRITE_S, LATE_WRITE_TIMES * p99_s)
 
 
 @dataclass(frozen=True, slots=True)
 class WatchPace:
-    """The configured intervals of the watch, in seconds."""
+    """The configured intervals of polls and probe writes."""
 
     poll_s: float = DEFAULT_POLL_S
-    """Between two polls of a node while calm."""
+    """Between two polls of a node in normal mode."""
     poll_alert_s: float = DEFAULT_POLL_ALERT_S
-    """The same while alert."""
+    """Between two polls of a node in fast mode."""
     probe_s: float | None = None
-    """A probe write is sent when no write was started for this long, calm or alert; 0: never; None: as needed."""
+    """A probe write is sent when no write was started for this long, in either mode; 0: never; None: as needed."""
     poll_timeout_s: float = DEADLINE_S
-    """After which a poll is given up."""
 
     def polls_every(self, alert: bool) -> float:
-        """Seconds between two polls of one node."""
         return min(self.poll_s, self.poll_alert_s) if alert else self.poll_s
 
     def probes_every(self, alert: bool, running: bool) -> float:
-        """Seconds without a started write after which the probe writes; 0: it does not.
+        """Return the seconds without a write after which the probe writes; 0: never.
 
-        Args:
-            alert: whether the watch is.
-            running: whether a run is in progress: its own writes show whether writing works, and probe writes would
-                slow down its reads.
+        During a run, the load's own writes show whether writing works, and probe writes would slow down its reads.
         """
         if self.probe_s is not None:
             return self.probe_s
@@ -77,20 +67,18 @@ class WatchPace:
 
 @dataclass(frozen=True, slots=True)
 class WatchUse:
-    """The additional load that watching put on the cluster."""
+    """The additional load that monitoring put on the cluster."""
 
     pace: WatchPace
-    """The configured intervals."""
     polls: int = 0
     """Health polls, of all nodes together."""
     probe_writes: int = 0
     alert_s: float = 0.0
-    """For how long the watch was alert, in seconds."""
+    """The time spent polling in fast mode."""
     scrapes: int = 0
-    """How often a node was asked for its metrics."""
+    """Requests for the nodes' metrics."""
 
     def since(self, before: WatchUse) -> WatchUse:
-        """The difference since ``before``."""
         return replace(
             self,
             polls=self.polls - before.polls,
@@ -100,7 +88,6 @@ class WatchUse:
         )
 
     def with_more(self, more: WatchUse) -> WatchUse:
-        """The sum of both."""
         return replace(
             self,
             polls=self.polls + more.polls,
@@ -111,25 +98,20 @@ class WatchUse:
 
 
 class WatchMode:
-    """Switches the watch between calm and alert. It begins alert, so that the cluster's state is known soon, and
-    becomes calm once the nodes agree, without the wait that follows trouble."""
+    """Switches between normal and fast polling. Starts fast, until the nodes first agree on a leader."""
 
     def __init__(self, at: float) -> None:
-        """``at``: now, in seconds."""
         self.alert = True
         self.reason = "nothing is known yet"
-        """The first sign of the present alert, or of the last one, in words."""
+        """What started the current or last period of fast polling."""
         self._sign_at = at
-        """The last sign."""
         self._well_since: float | None = None
-        """Since when everything has been well, if it is."""
         self._first = True
         """Whether there was no trouble yet, and the nodes have not agreed yet."""
         self._answered: dict[str, bool] = {}
-        """Whether each node's last answer was valid."""
 
     def sign(self, at: float, reason: str) -> bool:
-        """Take a sign of trouble, present or expected. Returns whether the watch became alert."""
+        """Record a sign of trouble, present or expected; return whether this started fast mode."""
         self._sign_at = max(self._sign_at, at)
         self._well_since = None
         self._first = False
@@ -139,12 +121,7 @@ class WatchMode:
         return True
 
     def polled(self, poll: Poll, changed: bool) -> bool:
-        """Take a finished poll. Returns whether the watch became alert.
-
-        Args:
-            poll: the poll.
-            changed: whether it changed the leader, a term or a state.
-        """
+        """Record a poll; return whether it started fast mode. ``changed``: it changed a leader, term or state."""
         answered = poll.kind is PollKind.ANSWER
         before, self._answered[poll.node] = self._answered.get(poll.node, True), answered
         if changed and not (self._first and answered):
@@ -157,17 +134,13 @@ class WatchMode:
         return False
 
     def waits_for(self, node: str, at: float) -> bool:
-        """A poll of this node has had no answer for `LATE_POLL_S`. Returns whether the watch became alert."""
+        """Record that a poll has been pending for `LATE_POLL_S`; return whether this started fast mode."""
         return self._answered.get(node, True) and self.sign(at, f"{node}: no answer yet")
 
     def tick(self, at: float, view: ClusterView, started: float, acknowledged: float) -> bool:
-        """Check the time. Returns whether the watch became calm.
+        """End fast mode if the trouble is over, and return whether it ended.
 
-        Args:
-            at: now.
-            view: what is known of the cluster.
-            started: when the last write of any source was started; 0: never.
-            acknowledged: the start of the latest acknowledged write; 0: there was none.
+        ``started`` and ``acknowledged`` are the start times of the last write and the last acknowledged write; 0: none.
         """
         if not self.alert:
             return False
@@ -187,10 +160,7 @@ class WatchMode:
 
 
 def agrees(view: ClusterView) -> bool:
-    """Whether there is a leader, and all other nodes that answer follow it in its term.
-
-    Failed nodes are left out: otherwise the watch would stay alert, and disturb every run, as long as a node is away.
-    """
+    """Return whether all responding nodes follow one leader. A node that stays down must not prolong fast mode."""
     if view.leader is None:
         return False
     return all(

@@ -1,4 +1,4 @@
-"""What a watch has seen of a cluster: who leads, the elections by cause, the time without a leader. Pure."""
+"""Sums up what monitoring has seen: the leader, the elections by cause, the time without a leader. No I/O."""
 
 from __future__ import annotations
 
@@ -14,37 +14,30 @@ MAX_MEMBER_CHANGES = 1000
 
 
 class Watched:
-    """Takes what is observed, in order; all times are seconds on the program's clock."""
+    """Accumulates views, facts and elections, in order. Times are on the program's clock."""
 
     def __init__(self) -> None:
         self.view: ClusterView | None = None
-        """The latest view; None before the first."""
         self.began: float | None = None
         """The time of the first view."""
         self.ever_led = False
-        """Whether a leader was seen at all."""
         self.longest_s = 0.0
-        """The longest time without a leader that is over, in seconds."""
+        """Of the periods that have ended."""
         self.evidence = ""
-        """That of the latest spurious election."""
         self.member_changes: tuple[Fact, ...] = ()
-        """The latest changes of the membership."""
         self.health = HealthRecord()
         self._without_s = 0.0
         self._without_since: float | None = None
-        """Since when nobody leads; None while a node does."""
         self.causes: dict[float, ElectionCause] = {}
-        """Of each election, by its origin: measured again, it counts once."""
+        """By the election's origin, so that an election measured again counts once."""
 
     def copy(self) -> Watched:
-        """An independent copy."""
         kept = copy(self)
         kept.causes = dict(self.causes)
         kept.health = self.health.copy()
         return kept
 
     def take(self, news: ClusterView | Fact | Election) -> None:
-        """The view after a poll that changed something, a fact, or an election, as far as it was measured."""
         match news:
             case ClusterView(leader=None) if any(node.state is NodeState.UNKNOWN for node in news.nodes):
                 pass  # the leader may not have been asked yet
@@ -69,23 +62,19 @@ class Watched:
 
     @property
     def elections(self) -> Mapping[ElectionCause, int]:
-        """The number of elections by cause."""
         counts = Counter(self.causes.values())
         return {cause: counts[cause] for cause in ElectionCause}
 
     def without_leader_s(self, now: float) -> float:
-        """For how long nobody led, in all, in seconds."""
         return self._without_s + self.since_leader_s(now)
 
     def since_leader_s(self, now: float) -> float:
-        """For how long nobody has led now, in seconds; 0 while a node leads."""
         return max(0.0, now - self._without_since) if self._without_since is not None else 0.0
 
     def answers(self) -> Mapping[str, bool]:
-        """Whether each node answers, by base URL."""
         return {node.node: node.state not in NO_ANSWER_STATES for node in self.view.present} if self.view else {}
 
 
 def _names_unlisted_leader(view: ClusterView) -> bool:
-    """Such a leader has a label instead of a URL."""
+    """Return whether a node follows an unlisted leader, which has a label instead of a URL."""
     return any(node.ready and node.names_leader and "://" not in node.names_leader for node in view.nodes)

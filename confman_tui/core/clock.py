@@ -1,4 +1,4 @@
-"""The one clock of the program."""
+"""The program's clock: epoch seconds that never jump."""
 
 from __future__ import annotations
 
@@ -6,14 +6,13 @@ import time
 from collections.abc import Callable
 
 Clock = Callable[[], float]
-"""Returns the present time in seconds since the epoch. Injected wherever time matters, so that tests can set it."""
+"""Returns seconds since the epoch. Injected wherever time matters, so that tests can set the time."""
 
 
 def steady_clock() -> Clock:
-    """A clock in seconds since the epoch that never jumps.
+    """Return a monotonic clock in seconds since the epoch.
 
-    One reading of the wall clock anchors the monotonic clock, so differences between two readings are exact even if the
-    machine's wall clock is changed in between.
+    It is anchored to the wall clock once, so differences stay exact even if the wall clock is changed.
     """
     anchor = time.time() - time.monotonic()
     monotonic = time.monotonic

@@ -6,7 +6,6 @@ import os
 
 
 def usable_cores() -> int:
-    """How many cores this process may run on."""
     try:
         return len(os.sched_getaffinity(0))
     except (AttributeError, OSError):  # Linux only, and some sandboxes refuse it

@@ -50,22 +50,21 @@ EXIT_ORDER = (
     *(EXIT_WORKERS, EXIT_UNJUDGED, EXIT_UNHEALTHY, EXIT_UNAVAILABLE, EXIT_THRESHOLD, EXIT_WORSE),
     *(EXIT_GENERATOR_BOUND, EXIT_NO_SUCCESS, EXIT_LEFT),
 )
-"""If several apply, the first of these is used."""
+"""If several exit codes apply, the first in this order is used."""
 
 
 @dataclass(frozen=True, slots=True)
 class ExitReason:
-    """A reason for another exit code than 0; with code 0, a mark that changes nothing."""
+    """A reason for a non-zero exit code or, with code 0, a warning."""
 
     code: int
     text: str
-    """The reason in words, without the code."""
     word: str = ""
-    """The same in a few words, for a headline or a list."""
+    """A short form of `text`, for a headline or a list."""
 
 
 def exit_code_of(reasons: Iterable[ExitReason]) -> int:
-    """The exit code for these reasons: the first of `EXIT_ORDER` that applies, 0 without any."""
+    """Return the first code in `EXIT_ORDER` that one of the reasons has, or 0."""
     codes = {reason.code for reason in reasons}
     return next((code for code in EXIT_ORDER if code in codes), EXIT_OK)
 
@@ -81,6 +80,6 @@ class UsageError(ConfmanTuiError):
 
 
 class ClusterError(ConfmanTuiError):
-    """No cluster, no leader, or a refused key."""
+    """No cluster, no leader, or rejected credentials."""
 
     exit_code = EXIT_NO_CLUSTER

@@ -1,4 +1,4 @@
-"""The asyncio event loop for everything that depends on time."""
+"""Runs asyncio on uvloop where available, and runs blocking calls in threads that can be abandoned."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ _Result = TypeVar("_Result")
 
 
 def run(main: Coroutine[Any, Any, _Result]) -> _Result:
-    """As `asyncio.run`, but on uvloop if there is one, so that polls and probes take less CPU from the load."""
+    """Run like `asyncio.run`, but on uvloop if available, so that polls and probes take less CPU from the load."""
     with asyncio.Runner(loop_factory=_new_loop) as runner:
         return runner.run(main)
 
 
 async def in_daemon_thread(work: Callable[[], _Result]) -> _Result:
-    """As `asyncio.to_thread`, for work that may hang in a system call, such as a DNS lookup: after a cancellation,
-    neither the loop's end nor the program's waits for the thread."""
+    """Run a call that may hang, such as a DNS lookup, like `asyncio.to_thread`. After a cancellation, neither the loop
+    nor the program waits for the thread."""
     loop = asyncio.get_running_loop()
     ended: asyncio.Future[_Result] = loop.create_future()
 

@@ -1,4 +1,4 @@
-"""Environment variables that are meant for other programs, or that come from a file with Windows line endings."""
+"""Cleans the environment of variables meant for other programs, and of Windows line endings."""
 
 import os
 
@@ -8,13 +8,13 @@ FOR_OTHERS = (
     *("LOCUST_", "GEVENT_", "PROMETHEUS_MULTIPROC_DIR", "WEB_CONCURRENCY", "SSLKEYLOGFILE"),
     *("TEXTUAL_PRESS", "TEXTUAL_SCREENSHOT", "TEXTUAL_DRIVER", "TEXTUAL_THEME", "TEXTUAL_SHOW_RETURN"),
 )
-"""Beginnings of variables that were set for other programs, but that libraries of this one would obey."""
+"""Variables that were set for other programs, but that our libraries would obey."""
 ONE_LINE = ("HOME", "XDG_", "TMPDIR", "SSL_CERT_", "GITHUB_STEP_SUMMARY", "TERM", "NO_COLOR", "ETCDCTL_", "CONSUL_")
-"""Beginnings of variables whose trailing carriage return, from a file with Windows line endings, is dropped."""
+"""Variables whose trailing carriage return, from a file with Windows line endings, is dropped."""
 
 
 def clean_environment() -> None:
-    """Remove or repair such variables, before any library that reads them is imported."""
+    """Remove foreign variables and strip line endings. Call this before importing libraries that read them."""
     for name, value in list(os.environ.items()):
         if name.startswith(FOR_OTHERS):
             del os.environ[name]

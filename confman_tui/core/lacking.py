@@ -1,4 +1,4 @@
-"""What this machine lacked when something failed. Such a failure says nothing of the cluster, and is no defect."""
+"""Recognises failures caused by a limit of this machine. They say nothing about the cluster, and are no bugs."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _MOST_CAUSES = 50
 
 
 class Lack(StrEnum):
-    """What this machine or this process can lack, in words."""
+    """A resource or permission that this machine or process can lack. The values are shown to the user."""
 
     FILES = "out of file descriptors"
     PORTS = "no free local port"
@@ -47,12 +47,11 @@ _BY_RESOLVER = {socket.EAI_AGAIN: Lack.NAMES, socket.EAI_MEMORY: Lack.MEMORY}
 
 
 def lacking(error: BaseException) -> Lack | None:
-    """What this machine lacked, by an error of a request or of the start of a thread or process; None if the error has
-    another reason."""
+    """Return the limit that made a request, or the start of a thread or process, fail; None for other errors."""
     if isinstance(error, BlockingIOError):
         return Lack.THREADS  # of a fork; among an error's causes it only says that a socket had to wait
     causes = tuple(chain(error))
-    # a host name can have an IPv6 address that this machine can't use, beside the one that tells of the node
+    # a host name can have an IPv6 address that this machine can't use, beside the address that reached the node
     refused = any(isinstance(one, ConnectionRefusedError) for one in causes)
     for one in causes:
         if isinstance(one, MemoryError):
@@ -68,7 +67,7 @@ def lacking(error: BaseException) -> Lack | None:
 
 
 def chain(error: BaseException) -> Iterator[BaseException]:
-    """An error with those that it was raised from or while handling, and the members of groups, each once."""
+    """Yield an error, its causes and contexts, and the members of exception groups, each once."""
     pending: list[BaseException | None] = [error]
     seen: set[int] = set()
     while pending and len(seen) < _MOST_CAUSES:
@@ -83,8 +82,8 @@ def chain(error: BaseException) -> Iterator[BaseException]:
 
 
 def check_threads(count: int) -> None:
-    """Raise RuntimeError unless this many further threads or processes are allowed. Some libraries abort the process
-    when they can't start one, which would leave data on the cluster."""
+    """Raise RuntimeError unless this many more threads or processes are allowed. Some libraries abort the process when
+    they can't start one, which would leave data on the cluster."""
     over, started = threading.Event(), []
     try:
         for _ in range(count):
@@ -98,7 +97,7 @@ def check_threads(count: int) -> None:
 
 
 def reason_of(error: BaseException) -> ExitReason:
-    """Why an error that nobody expected ends the program: a limit of this machine, or else a defect."""
+    """Return the exit reason for an unexpected error: a local limit, or else an internal error."""
     lack = lacking(error)
     if lack is not None and lack in _LIMITS:
         return ExitReason(EXIT_USAGE, f"this machine can't run it ({lack}): raise {_LIMITS[lack]}")

@@ -21,8 +21,7 @@ CONFIG_NAME = "config.toml"
 
 
 def settle_home() -> None:
-    """Where neither HOME nor the system names this user's home, as for an unknown user id in a container, take the root
-    folder, as a login does."""
+    """Set HOME to ``/``, as a login does, if the user has no home (an unknown user id in a container)."""
     try:
         Path.home()
     except RuntimeError:
@@ -30,18 +29,20 @@ def settle_home() -> None:
 
 
 def config_file() -> Path:
-    """The settings file, which need not exist: ``$XDG_CONFIG_HOME/confman-tui/config.toml`` on Linux."""
+    """Return the settings file, which need not exist: ``$XDG_CONFIG_HOME/confman-tui/config.toml`` on Linux."""
     return platformdirs.user_config_path(APP, appauthor=False) / CONFIG_NAME
 
 
 def state_dir() -> Path:
-    """For data that outlives a run but is neither a setting nor a result: the log, the last chosen theme."""
+    """Return the folder for lasting data other than settings and results: the log and the last theme."""
     return platformdirs.user_state_path(APP, appauthor=False)
 
 
 def runtime_dir() -> Path:
-    """For locks, which must not outlive the login. Without such a folder on the system, they are kept with the state:
-    also if the variable came from another user's login, as after ``su``."""
+    """Return the folder for locks, which must not outlive the login.
+
+    Falls back to `state_dir` if XDG_RUNTIME_DIR is unset or belongs to another user, as after ``su``.
+    """
     named = os.environ.get("XDG_RUNTIME_DIR")
     if not named:
         return state_dir()
@@ -52,31 +53,23 @@ def runtime_dir() -> Path:
 
 
 def log_file() -> Path:
-    """The program's log, Locust's warnings included."""
     return state_dir() / "confman-tui.log"
 
 
 def theme_file() -> Path:
-    """Holds the name of the theme that was chosen last on the screen."""
     return state_dir() / "theme"
 
 
 def ensure_folder(folder: Path) -> Path:
-    """Create the folder for this user only, if it is missing, and return it.
-
-    Raises:
-        OSError: it can't be created.
-    """
+    """Create the folder for this user only, if it is missing, and return it. Raises OSError."""
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     return folder
 
 
 def needed_folder(folder: Path) -> Path:
-    """As `ensure_folder`, for a folder that the program can't do without. If it can't be written to, returns another
-    one of this user's instead: that of the state, or, unless XDG_STATE_HOME names that, one among the temporary files.
+    """Create and return the folder or, if it is not writable, a fallback. Raises UsageError if there is none.
 
-    Raises:
-        UsageError: there is none.
+    The fallbacks are the state folder and, unless XDG_STATE_HOME is set, a private temporary folder.
     """
     try:
         return _writable(folder)
@@ -102,7 +95,7 @@ def _state_folder() -> Path:
 
 
 def _temporary_folder() -> Path:
-    """For users whose home is missing or read-only, as in many containers."""
+    """Return a private folder for users whose home is missing or read-only, as in many containers."""
     if os.environ.get("XDG_STATE_HOME"):
         raise FileNotFoundError("it was named")
     folder = _writable(Path(tempfile.gettempdir()) / f"{APP}-{os.getuid()}")

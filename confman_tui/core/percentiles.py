@@ -12,12 +12,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import accumulate
 
 _PARTS = 10_000
-"""Percentiles are counted in whole units of this part of a percent (99.9999 is the finest), which avoids rounding
-errors."""
+"""Percentiles are counted in whole units (99.9999 is the finest), which avoids rounding errors."""
 
 
 def nearest_rank(percent: float, count: int) -> int:
-    """The rank of a percentile among ``count`` values in order, from 1: exact for any number of them.
+    """Return the exact rank, from 1, of a percentile among ``count`` sorted values.
 
     In floating point, 99.9 % of 1,000 values would be rank 1,000, and that of 100 million values one too high.
     """
@@ -25,23 +24,19 @@ def nearest_rank(percent: float, count: int) -> int:
 
 
 def percentile(values: Sequence[float], percent: float) -> float:
-    """A percentile of some values, in any order. ValueError when there are none."""
+    """Return a percentile of unsorted values. Raises ValueError if there are none."""
     if not values:
         raise ValueError("no values have no percentiles")
     return sorted(values)[nearest_rank(percent, len(values)) - 1]
 
 
 def is_greatest(percent: float, count: int) -> bool:
-    """Whether this percentile of ``count`` values is just the greatest one."""
+    """Return whether this percentile of ``count`` values is simply their maximum."""
     return count > 0 and nearest_rank(percent, count) == count
 
 
 def nearest_ranks(counts: Mapping[int, int], percents: Iterable[float]) -> list[int]:
-    """The percentiles of values that are given with their counts.
-
-    Raises:
-        ValueError: if there are no values.
-    """
+    """Return the percentiles of a histogram that maps values to counts. Raises ValueError if it is empty."""
     if not counts:
         raise ValueError("no values have no percentiles")
     values = sorted(counts)

@@ -8,7 +8,7 @@ import psutil
 
 
 def exists(pid: int) -> bool:
-    """Whether there is a process with this number, whoever it belongs to."""
+    """Return whether a process with this pid exists, whoever owns it."""
     if pid <= 0:
         return False  # to the system, these name groups of processes
     try:
@@ -21,11 +21,7 @@ def exists(pid: int) -> bool:
 
 
 def started_at(pid: int) -> float | None:
-    """When a process was started, in seconds since the epoch; None if the system doesn't say.
-
-    Raises:
-        ProcessLookupError: there is no such process.
-    """
+    """Return a process's start in seconds since the epoch, or None if unknown. Raises ProcessLookupError."""
     if not exists(pid):
         raise ProcessLookupError(f"there is no process {pid}")
     try:

@@ -1,4 +1,4 @@
-"""Text files as editors, spreadsheets and Windows save them."""
+"""Decodes text files in the encodings in which editors, spreadsheets and Windows save them."""
 
 from __future__ import annotations
 
@@ -14,10 +14,9 @@ _MARKS = (
 
 
 def decoded(data: bytes) -> str:
-    """The text of a file in UTF-8, or in UTF-16 or UTF-32 with a byte order mark. Its lines end with ``\\n`` alone.
+    """Decode UTF-8, or UTF-16 or UTF-32 with a byte order mark, and normalise line endings to LF.
 
-    Raises:
-        ValueError: it is in another encoding. The text is the end of a sentence, and names the line.
+    Raises ValueError for other encodings; its message completes a sentence about the file, and names the line.
     """
     mark, encoding = next(((mark, name) for mark, name in _MARKS if data.startswith(mark)), (b"", "utf-8"))
     data = data[len(mark) :]

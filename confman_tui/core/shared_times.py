@@ -13,23 +13,21 @@ _NUMBER = Struct("d")
 
 
 class SharedWriteTimes:
-    """Times of the load's writes in seconds, each 0 until it is set.
+    """When the load last started a write and last had one acknowledged, in shared memory. 0 until set.
 
-    They are in an unnamed file, which disappears with its last process. A process keeps it open as long as this object
-    exists, so that a thread can still set times while others have ended.
+    The times are seconds in an unnamed file, which disappears with its last process. The file stays open as long as
+    this object exists, so that a thread can still set times after others have ended.
     """
 
     def __init__(self, descriptor: int | None = None) -> None:
-        """``descriptor``: the inherited `descriptor` of another process; None: create new times."""
+        """Attach to the `descriptor` inherited from another process, or create a new file if None."""
         self.descriptor = _anonymous_file() if descriptor is None else descriptor
-        """To be inherited by a child process."""
         weakref.finalize(self, os.close, self.descriptor)
         self._map = mmap.mmap(self.descriptor, mmap.PAGESIZE)
         self._write = _NUMBER.pack_into
         self._read = _NUMBER.unpack_from
 
     def set_started(self, at: float) -> None:
-        """Note the start of a write."""
         self._write(self._map, 0, at)
 
     def set_acknowledged(self, at: float, started: float) -> None:
@@ -39,17 +37,17 @@ class SharedWriteTimes:
 
     @property
     def started(self) -> float:
-        """When a write was started last."""
+        """When the latest write was started."""
         return self._get(0)
 
     @property
     def acknowledged(self) -> float:
-        """When a write was acknowledged last."""
+        """When the latest acknowledgement arrived."""
         return self._get(1)
 
     @property
     def acknowledged_start(self) -> float:
-        """When that write had been started."""
+        """When the latest acknowledged write was started."""
         return self._get(2)
 
     def _get(self, place: int) -> float:

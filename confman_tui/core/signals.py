@@ -24,7 +24,6 @@ from types import FrameType
 from typing import NoReturn
 
 ENDING = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-"""Each asks the program to end."""
 LEAVES_WITHIN_S = 0.7
 """After the second signal the program ends within this time, even if its orderly end hangs."""
 EXIT_INTERRUPTED = 130
@@ -32,12 +31,11 @@ EXIT_INTERRUPTED = 130
 
 
 def heeded() -> tuple[signal.Signals, ...]:
-    """Those of `ENDING` that are not ignored."""
     return tuple(number for number in ENDING if signal.getsignal(number) is not signal.SIG_IGN)
 
 
 def stand() -> None:
-    """From now on, each signal ends the program at once. Main thread only."""
+    """Make each exit signal end the program at once from now on. Main thread only."""
     for number in heeded():
         signal.signal(number, _end_at_once)
     # If this was ignored, the system would forget how child processes ended.
@@ -54,12 +52,10 @@ def _end_at_once(number: int, frame: FrameType | None) -> None:
 def handled(
     first: Callable[[str], object], again: Callable[[str], object], last_resort: Callable[[], object] = lambda: None
 ) -> Iterator[None]:
-    """Within this context, the first signal calls ``first`` with its name, and each further one ``again``. Main thread
-    only.
+    """Call ``first`` with the first signal's name, and ``again`` for each further signal. Main thread only.
 
-    Both may be called between any two steps of the main thread. If the program has not ended 0.7 s after the second
-    signal, for instance because the terminal accepts no output, it is ended then; ``last_resort`` is called just
-    before, on another thread.
+    Both may run between any two steps of the main thread. The program is forced to exit 0.7 s after the second signal,
+    for instance if the terminal accepts no output; ``last_resort`` is called just before, on another thread.
     """
     came = 0
 
@@ -79,7 +75,7 @@ def handled(
 
 
 def end_soon(last_resort: Callable[[], object] = lambda: None) -> None:
-    """End the program with 130 within 0.7 s, whatever its threads are waiting for."""
+    """Exit with code 130 after 0.7 s, whatever the threads are waiting for."""
 
     def wait_and_end() -> None:
         time.sleep(LEAVES_WITHIN_S)
@@ -93,8 +89,7 @@ def end_soon(last_resort: Callable[[], object] = lambda: None) -> None:
 
 
 def end(code: int) -> NoReturn:
-    """End the program and run its exit functions, but skip the interpreter's shutdown: during that no handler is
-    installed, and a signal would kill the program with the system's exit code."""
+    """Exit after the atexit functions, skipping Python's shutdown, in which a signal would change the exit code."""
     if sys.flags.dev_mode:
         sys.exit(code)  # with this option, resource warnings are wanted, and only a full shutdown prints them
     atexit._run_exitfuncs()

@@ -1,14 +1,11 @@
-"""Replaces signs that a terminal can't show by others that it can, and that differ from each other.
-
-Each is replaced by exactly one, so that columns stay aligned.
-"""
+"""Replaces glyphs that a terminal can't show with distinguishable ones, one for one so that columns stay aligned."""
 
 from __future__ import annotations
 
 import unicodedata
 
 LIMITED_TERMINALS = frozenset({"linux", "vt100", "vt102", "vt220"})
-"""Values of TERM for consoles whose fonts have little more than the IBM PC's signs."""
+"""Values of TERM for consoles whose fonts have little more than code page 437."""
 
 _ASCII_TWINS = {
     "#": "█■▮⚑▇▉▊▋▛▜▙▟",
@@ -46,7 +43,7 @@ _ON_CONSOLE = frozenset(bytes(range(128, 256)).decode("cp437") + "•○◄►�
 
 
 def _braille(top: str, bottom: str, both: str) -> dict[int, str]:
-    """The patterns of dots, by which halves of the cell have some."""
+    """Map each Braille pattern to a substitute, by which halves of its cell have dots."""
     halves = {(True, False): top, (False, True): bottom, (True, True): both, (False, False): " "}
     return {0x2800 + dots: halves[bool(dots & 0b11011), bool(dots & 0b11100100)] for dots in range(256)}
 
@@ -56,13 +53,13 @@ def _table(twins: dict[str, str]) -> dict[int, str]:
 
 
 ASCII = _table(_ASCII_TWINS) | _braille("'", ".", ":")
-"""For `str.translate`: the program's signs in ASCII."""
+"""A `str.translate` table from the program's glyphs to ASCII."""
 CONSOLE = {sign: twin for sign, twin in ASCII.items() if chr(sign) not in _ON_CONSOLE}
 CONSOLE |= _table(_CONSOLE_TWINS) | _braille("▀", "▄", "█")
-"""For `str.translate`: those that a console's font lacks."""
+"""A `str.translate` table for the glyphs that a console's font lacks."""
 
 
 def in_ascii(text: str) -> str:
-    """The text in ASCII: accents are dropped, and what has no likeness becomes ``?``."""
+    """Convert text to ASCII: accents are dropped, and a character without a substitute becomes ``?``."""
     bare = (unicodedata.normalize("NFKD", letter)[0] for letter in text.translate(ASCII))
     return "".join(letter if letter.isascii() else "?" for letter in bare)

@@ -16,9 +16,7 @@ from confman_tui.core import signs
 from confman_tui.core.errors import UsageError
 
 IN_ASCII = "confman-tui-ascii"
-"""Name of the error handler for characters that a stream's encoding lacks."""
 CONSOLE = "utf_8_console"
-"""Name of the encoding for consoles whose fonts lack most signs."""
 
 
 def open_missing_streams() -> None:
@@ -75,14 +73,13 @@ def write_what_can_not_be_encoded() -> None:
 
 
 class _ConsoleEncoder(codecs.IncrementalEncoder):
-    """UTF-8 with the signs that a console has."""
+    """Encodes UTF-8 after replacing the glyphs that a console's font lacks."""
 
     def encode(self, text: str, final: bool = False) -> bytes:
         return text.translate(signs.CONSOLE).encode("utf-8", self.errors)
 
     @classmethod
     def codec(cls) -> codecs.CodecInfo:
-        """How Python finds it."""
         return codecs.CodecInfo(
             lambda text, errors="strict": (cls(errors).encode(text), len(text)),
             codecs.lookup("utf-8").decode,
@@ -99,11 +96,7 @@ def _in_ascii(error: UnicodeError) -> tuple[str, int]:
 
 
 def check_can_show(environ: Mapping[str, str]) -> None:
-    """Check that the terminal can show the screen, which might otherwise be redrawn endlessly.
-
-    Raises:
-        UsageError: the terminal can't move its cursor, or has no size.
-    """
+    """Raise UsageError if the terminal can't move its cursor or has no size: the TUI might redraw endlessly."""
     if environ.get("TERM") == "dumb":
         raise UsageError("the TUI needs a terminal that can move its cursor, and TERM is dumb: use --headless")
     try:
@@ -119,10 +112,9 @@ def check_can_show(environ: Mapping[str, str]) -> None:
 
 
 def write_result(text: str) -> None:
-    """Print a result on stdout. A reader that has left (``| head -1``, a closed terminal) is not an error.
+    """Print a result on stdout. Raises UsageError if that fails, as on a full disk.
 
-    Raises:
-        UsageError: it can't be written, for instance because the disk is full.
+    A reader that has left (``| head -1``, a closed terminal) is not an error.
     """
     try:
         print(text, flush=True)
@@ -136,12 +128,12 @@ def write_result(text: str) -> None:
 
 
 def try_print(text: str) -> None:
-    """Print a line on stdout if possible; a closed or full stream is not an error."""
+    """Print a line on stdout; a closed or full stream is not an error."""
     with contextlib.suppress(UsageError):
         write_result(text)
 
 
 def _forget_stdout() -> None:
-    """Drop buffered output, so that Python's flush at the end does not raise again."""
+    """Drop buffered output, so that Python's flush at exit does not raise again."""
     with contextlib.suppress(OSError):
         os.dup2(os.open(os.devnull, os.O_WRONLY), 1)

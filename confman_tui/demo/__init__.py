@@ -1,1 +1,1 @@
-"""The demo cluster: three processes with real Raft (PySyncObj) that serve Confman's API."""
+"""The demo cluster: local processes that serve Confman's API on real Raft (PySyncObj), or that run etcd."""

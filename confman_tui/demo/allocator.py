@@ -12,9 +12,8 @@ from collections.abc import Callable
 from contextlib import suppress
 
 TRIM_AFTER_BYTES = 32 * 1024 * 1024
-"""The heap is trimmed when the node's data has grown and shrunk by this much in total since the last time …"""
+"""The heap is trimmed once the node's data has grown and shrunk by this much in total."""
 TRIM_EVERY_S = 3.0
-"""… and no more often than this."""
 
 
 def _glibc_trim() -> None:
@@ -24,7 +23,7 @@ def _glibc_trim() -> None:
 
 
 class HeapTrimmer:
-    """Follows the size of a node's data, and trims the heap when it has changed enough."""
+    """Trims the heap when the size of a node's data has changed enough."""
 
     def __init__(self, trim: Callable[[], None] = _glibc_trim) -> None:
         self._trim = trim
@@ -33,7 +32,7 @@ class HeapTrimmer:
         self._next = float("-inf")
 
     def tick(self, held: int, now: float) -> None:
-        """Take the present size. ``held``: bytes of values and journal; ``now``: seconds of any steady clock."""
+        """Trim if due. ``data_bytes`` counts values and journal; ``now`` is in seconds of any steady clock."""
         self._changed += abs(held - self._held)
         self._held = held
         if self._changed >= TRIM_AFTER_BYTES and now >= self._next:

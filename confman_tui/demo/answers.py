@@ -1,4 +1,4 @@
-"""HTTP answers in Confman's form."""
+"""Builds HTTP responses in Confman's format."""
 
 from __future__ import annotations
 
@@ -17,16 +17,14 @@ _JSON = (b"content-type", b"application/json; charset=utf-8")
 _PROBLEM = (b"content-type", b"application/problem+json; charset=utf-8")
 _NO_BODY = (b"content-length", b"0")
 _PIECE = 200
-"""Entries of a listing that are sent in one piece."""
 
 _SECTIONS = {400: "15.5.1", 404: "15.5.5", 415: "15.5.16", 503: "15.6.4"}
-"""A problem's `type` by status: the section of RFC 9110."""
 
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
 
 class Answer:
-    """A complete answer: an ASGI application that sends itself.
+    """A complete response, as an ASGI application.
 
     A body without a Content-Length header is sent chunked, as Confman's JSON is.
     """
@@ -39,7 +37,6 @@ class Answer:
         self._body = body
 
     def add_header(self, name: bytes, value: bytes) -> None:
-        """Add a header."""
         self._headers.append((name, value))
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -56,8 +53,7 @@ def ok(data: Any, status: int = 200) -> Answer:
 
 
 class Listing:
-    """A JSON list that is encoded and sent in pieces, so that other work can run in between: a node that encoded 50 MB
-    at once would be silent for so long that the others elect another leader."""
+    """A JSON list sent in chunks: encoding 50 MB at once would block the node until its peers elect a new leader."""
 
     status = 200
 
@@ -90,11 +86,9 @@ def method_not_allowed(allowed: bytes, *, head: bool) -> Answer:
 
 
 def preflight(headers: Iterable[tuple[bytes, bytes]]) -> Answer | None:
-    """The answer to a browser's preflight request, which asks whether another origin may send a request. Everything is
-    allowed, on any path and without a key. None: the OPTIONS request is not a preflight, since it names no origin or no
-    method.
+    """Return the response to a CORS preflight, or None if the OPTIONS request names no origin or no method.
 
-    The headers about the origin itself are on every answer to a request that names one.
+    Everything is allowed, on any path and without an API key. `Api` adds the allow-origin header.
     """
     sent = dict(headers)
     method = sent.get(b"access-control-request-method")
@@ -106,12 +100,12 @@ def preflight(headers: Iterable[tuple[bytes, bytes]]) -> Answer | None:
 
 
 def redirect(address: str) -> Answer:
-    """A 307 to the leader: the client must repeat the request there with the same method, body and headers."""
+    """Return a 307, so that the client repeats the request at the leader with the same method and body."""
     return empty(307, (b"location", address.encode("ascii")))
 
 
 def problem(status: int, title: str, detail: str | None = None, errors: dict[str, list[str]] | None = None) -> Answer:
-    """A problem of RFC 9457."""
+    """Return an RFC 9457 problem response."""
     data: dict[str, Any] = {
         "type": f"https://tools.ietf.org/html/rfc9110#section-{_SECTIONS[status]}",
         "title": title,
@@ -139,12 +133,12 @@ def no_leader() -> Answer:
 
 
 def read_barrier_failed() -> Answer:
-    """The node can't know which entries it lacks."""
+    """Return the 503 of a node that can't know which log entries it lacks."""
     answer = problem(503, "Read barrier failed", "This node can't serve consistent reads now. Please try again later.")
     answer.add_header(b"retry-after", b"2")
     return answer
 
 
 def replication_failed(detail: str) -> Answer:
-    """The write's outcome is unknown: it may be committed later."""
+    """Return the 503 of an indeterminate write, which may still be committed."""
     return problem(503, "Replication failed", detail)

@@ -159,7 +159,7 @@ class Api:
             return fields
         ns, key, ticks = call.params["ns"], call.params["key"], dotnet.now_ticks()
         value, type_ = fields["value"] or "", fields["type"] or "string"
-        # The answer has version 0, as Confman's does: only a later read shows the real version.
+        # The response has version 0, as Confman's does: only a later read shows the real version.
         made = Entry(value, type_, 0, dotnet.written_time(ticks), call.user)
         refused = await self._write(
             call,
@@ -189,7 +189,7 @@ class Api:
     async def _write(
         self, call: Call, not_replicated: str, missing: Callable[[], Answer] | None, command: tuple[Any, ...]
     ) -> Answer | None:
-        """Replicate a command. None when it was committed, otherwise the answer that says why not."""
+        """Replicate a command. Return None once it is committed, otherwise the error or redirect response."""
         status = self._raft.status
         if not status.serving:
             if status.leader is None:
@@ -240,5 +240,4 @@ def _no_entry(ns: str, key: str) -> Answer:
 
 
 def application(raft: RaftNode, store: Store, addresses: Mapping[str, str]) -> ASGIApp:
-    """The ASGI application of one node."""
     return Api(raft, store, addresses)

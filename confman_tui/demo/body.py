@@ -7,7 +7,6 @@ import re
 from typing import Any, NamedTuple
 
 JSON_TYPE = re.compile(r"\s*(application/json|text/json|application/[^;\s]+\+json)\s*(;|$)", re.IGNORECASE)
-"""Accepted content types; any other, or none, gives 415."""
 
 _REQUEST_MISSING = {"request": ["The request field is required."]}
 _STRING = r'"(?:[^"\\]|\\.)*"'
@@ -17,14 +16,14 @@ Errors = dict[str, list[str]]
 
 
 class Field(NamedTuple):
-    """A text field of a request."""
+    """A text field of a request's body."""
 
     name: str
     required: bool = False
 
 
 class Shape(NamedTuple):
-    """The required form of a request's body."""
+    """The fields that a request's body may have."""
 
     type_name: str
     """The name of Confman's class, which appears in its error texts."""
@@ -36,7 +35,7 @@ NAMESPACE = Shape("Confman.Api.Controllers.SetNamespaceRequest", (Field("descrip
 
 
 class InvalidBodyError(Exception):
-    """The body is invalid; `errors` becomes part of the answer."""
+    """The body is invalid; `errors` becomes part of the response."""
 
     def __init__(self, errors: Errors) -> None:
         super().__init__("invalid body")
@@ -44,7 +43,7 @@ class InvalidBodyError(Exception):
 
 
 def read(body: bytes, shape: Shape) -> dict[str, str | None]:
-    """The fields of a body by name, None where absent. Raises InvalidBodyError."""
+    """Return the body's fields by name, with None for an absent field. Raises InvalidBodyError."""
     if not body.strip():
         raise InvalidBodyError({"": ["A non-empty request body is required."], **_REQUEST_MISSING})
     try:
@@ -83,8 +82,8 @@ def _position(body: bytes, offset: int) -> str:
 
 
 def _not_convertible(body: bytes, type_name: str, path: str, value: Any) -> str:
-    """Where ASP.NET's reader stands when it reports a value of the wrong type: after a whole number or literal, or
-    after the bracket of a list or object."""
+    """Return ASP.NET's error for a value of the wrong type. The reported position is after a whole number or literal,
+    or after the opening bracket of a list or object."""
     offset = len(body) - len(body.lstrip())
     if path != "$":
         name = path.removeprefix("$.").encode()

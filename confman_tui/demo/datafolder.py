@@ -33,7 +33,7 @@ class _Layout(msgspec.Struct):
 
 
 class DataFolder:
-    """A folder that this program uses: locked, and prepared for a number of nodes.
+    """A demo cluster's data folder, locked and prepared for a number of nodes.
 
     ``cluster.json`` holds the number of nodes; ``node-1``, ``node-2`` … hold each node's journal, snapshot and log.
     """
@@ -47,8 +47,10 @@ class DataFolder:
 
     @classmethod
     def temporary(cls, nodes: int, system: str = "confman") -> DataFolder:
-        """A new folder that `close` removes, or a process of its own if this program is killed. Folders that are left
-        all the same are removed now. Raises UsageError."""
+        """Create a folder that `close` removes, or a helper process if this program is killed.
+
+        Also removes abandoned folders. Raises UsageError.
+        """
         sweep()
         try:
             path = Path(tempfile.mkdtemp(prefix=f"{_PREFIX}{os.getpid()}-"))
@@ -63,7 +65,7 @@ class DataFolder:
 
     @classmethod
     def kept(cls, path: Path, nodes: int, system: str = "confman") -> DataFolder:
-        """A folder named by the user, created if missing. Raises UsageError if it can't be used."""
+        """Open a folder named by the user, creating it if missing. Raises UsageError."""
         try:
             path.mkdir(parents=True, exist_ok=True)
             return cls._open(path.resolve(), nodes, system, temporary=False)
@@ -100,11 +102,10 @@ class DataFolder:
 
     @property
     def kept_open(self) -> tuple[int, ...]:
-        """Descriptors that its nodes inherit, so that it is not removed before all of them have ended."""
+        """Descriptors for the nodes to inherit, so that the folder is not removed while a node runs."""
         return (self._lock,) if self._temporary else ()
 
     def close(self) -> None:
-        """Release the folder; a temporary one is removed."""
         if self._lock < 0:
             return
         if self._temporary:
@@ -174,7 +175,6 @@ def _write_layout(layout: Path, content: _Layout, *, fsync: bool = False) -> Non
 
 
 def _upgrade(path: Path, nodes: Sequence[Path]) -> None:
-    """Bring a folder of an earlier version to the present format."""
     try:
         upgrade.prepare(nodes)
         _write_layout(path / _LAYOUT, _Layout(_FORMAT, len(nodes)), fsync=True)
@@ -191,7 +191,7 @@ def _upgrade(path: Path, nodes: Sequence[Path]) -> None:
 
 
 def sweep() -> None:
-    """Remove temporary folders that are left of programs that were killed together with what removes them."""
+    """Remove the temporary folders of programs that were killed together with their remover process."""
     for path in Path(tempfile.gettempdir()).glob(f"{_PREFIX}*"):
         owner = _STALE.match(path.name)
         if owner is not None and not exists(int(owner[1])):
@@ -200,8 +200,10 @@ def sweep() -> None:
 
 
 def remove_unused(path: Path) -> None:
-    """Remove a temporary folder of this user's, unless a process uses it, which may belong to another pid namespace:
-    only the lock is conclusive. Raises OSError, BlockingIOError if it is in use."""
+    """Remove a temporary folder of this user. Raises OSError (BlockingIOError if the folder is in use).
+
+    Only the lock is conclusive, because the owner may be in another pid namespace.
+    """
     if path.is_symlink() or path.stat().st_uid != os.getuid():
         return
     with contextlib.ExitStack() as held:

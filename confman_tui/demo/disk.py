@@ -15,15 +15,10 @@ _PLAIN = os.O_NOFOLLOW | os.O_CLOEXEC | os.O_NONBLOCK
 
 
 class DamagedError(Exception):
-    """A node's stored data is damaged, so the node must not start. The text is one sentence with file and place."""
+    """A node's stored data is damaged, so the node must not start."""
 
     def __init__(self, path: Path, why: str, at: int | None = None) -> None:
-        """
-        Args:
-            path: the file.
-            why: what is wrong with it; the end of a sentence.
-            at: the first damaged byte; None if the damage has no particular place.
-        """
+        """``why`` ends the message's sentence; ``at`` is the first damaged byte, if known."""
         place = "" if at is None else f" at byte {at}"
         super().__init__(f"{path.absolute()} is damaged{place}: {why}")
         self.path = path
@@ -48,7 +43,7 @@ def open_plain(path: Path, flags: int) -> int:
 
 
 def read_plain(path: Path, limit: int | None = None) -> bytes:
-    """The file's bytes, the first ``limit`` of them. Raises as `open_plain` does."""
+    """Return the file's content, at most ``limit`` bytes. Raises like `open_regular_file`."""
     with os.fdopen(open_plain(path, os.O_RDONLY), "rb") as file:
         return file.read() if limit is None else file.read(limit)
 
@@ -60,19 +55,18 @@ def create(path: Path, flags: int = 0) -> int:
 
 
 def write_all(fd: int, data: bytes | bytearray) -> None:
-    """Write all of it. Raises OSError."""
     view = memoryview(data)
     while view:
         view = view[os.write(fd, view) :]
 
 
 def sync_file(fd: int) -> None:
-    """Wait until the file's data is on the disk, as far as the system knows (fdatasync). Raises OSError."""
+    """Flush the file's data to disk (fdatasync). Raises OSError."""
     getattr(os, "fdatasync", os.fsync)(fd)
 
 
 def sync_folder(path: Path) -> None:
-    """Likewise for a folder's entries, after a file in it was renamed. Raises OSError."""
+    """Flush a folder's entries to disk, as needed after a rename. Raises OSError."""
     fd = os.open(path, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
         os.fsync(fd)

@@ -1,4 +1,4 @@
-"""Formats times, ids and addresses like Confman's platform (.NET 10, ASP.NET Core), according to recorded answers."""
+"""Formats times, ids and addresses like Confman's platform (.NET 10, ASP.NET Core), following recorded responses."""
 
 from __future__ import annotations
 
@@ -21,23 +21,22 @@ def _fraction(ticks: int) -> str:
 
 
 def now_ticks() -> int:
-    """The present time in .NET's unit: 100 ns since the epoch."""
+    """Return the current time in .NET ticks: units of 100 ns since the epoch."""
     return time.time_ns() // 100
 
 
 def written_time(ticks: int) -> str:
-    """A time in answers to writes and health checks: up to 7 decimals, without trailing zeros."""
+    """Format a time for write and health responses: up to 7 decimals, without trailing zeros."""
     seconds, rest = divmod(ticks, 10_000_000)
     return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%S}{_fraction(rest)}+00:00"
 
 
 def stored_time(ticks: int) -> str:
-    """A time as reads return it: cut to milliseconds."""
+    """Format a time as reads return it, truncated to milliseconds."""
     return written_time(ticks - ticks % 10_000)
 
 
 def trace_id() -> str:
-    """A W3C trace context as in `traceId`."""
     return f"00-{os.urandom(16).hex()}-{os.urandom(8).hex()}-00"
 
 
@@ -46,14 +45,14 @@ def correlation_id() -> str:
 
 
 def decoded_path(raw_path: str) -> str:
-    """A request's path as Confman's routes see it: unescaped, but an escaped slash stays as it is."""
+    """Unescape a request's path as Confman's routes do: an escaped slash stays escaped."""
     return unquote_to_bytes(_ESCAPED_SLASH.sub("%25", raw_path)).decode("utf-8", "replace")
 
 
 def location(base: str, path: str, query: str) -> str | None:
-    """The address in a redirect, in readable form, with raw spaces and quotes.
+    """Return a redirect's address, with raw spaces and quotes; `path` is decoded, `query` is as received.
 
-    `path` is decoded, `query` is unchanged. None if it can't be sent in a header, which Confman answers with 500.
+    Returns None if the address can't be sent in a header, where Confman responds with 500.
     """
     address = base + _KEPT_ESCAPED.sub(lambda match: f"%{ord(match[0]):02X}", path)
     if query:

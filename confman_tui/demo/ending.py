@@ -14,16 +14,15 @@ from confman_tui.demo.disk import DamagedError
 from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_DISK
 
 LOG = "node.log"
-"""A node's log file, in its folder."""
 _PREFIX = re.compile(r"^[\d-]+ [\d:,.]+ [A-Z]+ (\| )?[\w./]+: ")
-"""Time, level and logger of a line."""
+"""The time, level and logger at the start of a log line."""
 _TRACE = ("\t", "goroutine ", "go.", "github.com/", "created by ", "panic: ", "main.", "runtime.")
-"""Lines of etcd's traceback, which follow its last words, begin with one of these, or are empty."""
+"""Each non-empty line of the traceback after etcd's last message starts with one of these."""
 _END_BYTES = 64 * 1024
 
 
 def why_ended(folder: Path, code: int) -> str:
-    """The signal that killed it, or the last line of its log with its exit code."""
+    """Return the signal that killed the node, or the last line of its log with its exit code."""
     if code < 0:
         return f"killed by {signal.Signals(-code).name}"
     try:
@@ -38,7 +37,7 @@ def why_ended(folder: Path, code: int) -> str:
 
 
 def _words(line: str) -> str:
-    """A line of a log without time, level and place. etcd writes JSON."""
+    """Return a log line without its time, level and logger. etcd's lines are JSON."""
     with contextlib.suppress(ValueError, KeyError, TypeError):
         logged = json.loads(line)
         return ": ".join(str(logged[name]) for name in ("msg", "error") if name in logged)
@@ -46,14 +45,12 @@ def _words(line: str) -> str:
 
 
 def word_for(code: int) -> str:
-    """The same in a few words."""
     if code < 0:
         return f"killed by {signal.Signals(-code).name}"
     return {EXIT_DAMAGED: "data damaged", EXIT_DISK: "disk failed"}.get(code, f"ended, code {code}")
 
 
 def way_on(folder: Path, code: int) -> str:
-    """What the user can do."""
     back = "(r in the TUI, or the next start)"
     if code == EXIT_DAMAGED:
         return (

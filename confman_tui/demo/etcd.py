@@ -18,26 +18,18 @@ from confman_tui.systems import ETCD
 LONGEST_TIMEOUT_MS = 50_000
 """etcd refuses a longer election timeout."""
 HEARTBEATS = 10
-"""In one election timeout, as by default."""
+"""etcd's default ratio."""
 KEPT_HISTORY = "1m"
-"""Older values are dropped. etcd keeps all by default, and under load its space would be used up within minutes."""
+"""By default etcd keeps all revisions, which under load would use up its quota within minutes."""
 
 
 class EtcdCluster(Processes):
-    """Implements `DemoControl`. Faults that drop single messages are refused: the relay sees only byte streams.
+    """A `DemoControl` for etcd processes. Faults that drop single messages are refused: the relay sees only bytes.
 
-    Args:
-        nodes: 1 to 9.
-        ports: as for `DemoCluster`; they are for clients.
-        election_timeout_ms: the first is etcd's: a node waits for a leader that long, or up to twice as long.
-        data_dir: as for `DemoCluster`.
-        program: etcd's file; None: the one on the PATH.
-        heartbeat_ms: None: a tenth of the election timeout.
-        rtt_ms: as for `DemoCluster`.
-        relay: whether Raft traffic goes through the relay even without a round-trip time, as link faults require.
-
-    Raises:
-        UsageError: there is no etcd, or a wrong argument.
+    The arguments are those of `DemoCluster`, with these differences. Only the first election timeout is used; etcd
+    waits up to twice as long. ``program`` defaults to the etcd on the PATH, ``heartbeat_ms`` to a tenth of the election
+    timeout. ``relay`` sends Raft traffic through the relay even without ``rtt_ms``, as link faults require. Raises
+    UsageError for a missing etcd or a wrong argument.
     """
 
     system = ETCD
@@ -93,7 +85,6 @@ class EtcdCluster(Processes):
         )
 
     def _options(self, node: Node) -> dict[str, object]:
-        """etcd's own, by name."""
         peers = {each.name: f"unix://{each.name}:0" for each in self._nodes.values()}
         return {
             "name": node.name,
@@ -109,8 +100,7 @@ class EtcdCluster(Processes):
         }
 
     def stop(self, timeout_s: float = 0.0) -> None:
-        """See `Processes.stop`. Nodes are killed: what they acknowledged is on the disk, and when all end in order, the
-        last ones wait for the others in vain."""
+        """Kill the nodes: in a graceful shutdown the last ones would wait in vain. Acknowledged writes are on disk."""
         with self._lock:
             for node in self._nodes.values():
                 if node.process is not None:
@@ -121,7 +111,7 @@ class EtcdCluster(Processes):
             super().stop(0.0)
 
     def take_ended(self) -> tuple[EndedNode, ...]:
-        """See `DemoControl`. The end of the relay is reported for each node, because it cuts all their links."""
+        """Return the newly exited nodes. The relay's exit is reported for every node, because it cuts all links."""
         relay = self._links.relay if self._links is not None else None
         if relay is None or relay.poll() is None or self._relay_end_reported:
             return super().take_ended()
@@ -132,13 +122,13 @@ class EtcdCluster(Processes):
     # -- faults of Raft links (NodeControl)
 
     def isolate(self, node: str) -> None:
-        """Hold all bytes between the node and the others; it still serves clients."""
+        """Hold back all bytes between the node and its peers; the node still serves clients."""
         with self._lock:
             self._links_of(node).cut(self._find(node).name, (other.name for other in self._nodes.values()))
             self._find(node).isolated = True
 
     def partition(self, node: str, peer: str) -> None:
-        """Hold all bytes between the two nodes."""
+        """Hold back all bytes between the two nodes."""
         with self._lock:
             self._links_of(node).cut(self._find(node).name, [self._find(peer).name])
             self._find(node).impaired = True
@@ -150,7 +140,7 @@ class EtcdCluster(Processes):
             self._find(node).impaired = True
 
     def heal(self, node: str) -> None:
-        """End the node's link faults; what was held is delivered."""
+        """End the node's link faults, and deliver the bytes that were held back."""
         with self._lock:
             found = self._find(node)
             assert self._links is not None
@@ -158,7 +148,7 @@ class EtcdCluster(Processes):
             found.isolated = found.impaired = False
 
     def mute(self, node: str, share: float = 1.0) -> None:
-        """Refused."""
+        """Raise FaultRefusedError: the relay can't drop single messages."""
         raise FaultRefusedError("mute, deafen and lose drop single messages, which a relay of byte streams can't do")
 
     deafen = lose = mute

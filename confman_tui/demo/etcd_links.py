@@ -41,7 +41,7 @@ class EtcdLinks:
         self._apply()
 
     def connect(self, member: str) -> None:
-        """Create the links in a member's folder; raises OSError."""
+        """Create the symbolic links to the peers' sockets in a member's folder. Raises OSError."""
         for peer in self._members:
             link = self._folder / member / f"{peer}:0"
             link.unlink(missing_ok=True)

@@ -1,5 +1,7 @@
-"""Starts etcd as a node that ends with the program: a process keeps its parent-death signal when it becomes another
-program. Arguments: the node's folder, etcd's file, and etcd's own arguments."""
+"""Runs etcd as a node that ends with the program: the parent-death signal survives ``exec``.
+
+Arguments: the node's folder, etcd's executable, and etcd's own arguments.
+"""
 
 from __future__ import annotations
 
@@ -8,11 +10,10 @@ import os
 from confman_tui.core.child_process.inside import end_with_program
 
 _NEEDED = "ETCD_UNSUPPORTED_ARCH"
-"""Without it, etcd refuses to start on some machines."""
+"""Without this variable, etcd refuses to start on some machines."""
 
 
 def main() -> None:
-    """The process's life until it is etcd."""
     folder, program, *arguments = end_with_program()
     os.chdir(folder)
     # Variables are meant for another etcd, and some keep it from starting with these arguments.

@@ -12,22 +12,20 @@ from confman_tui.demo.processes import Processes
 from confman_tui.systems import CONFMAN
 
 READY_S = 15.0
-"""After this long without a leader, a line reports it; the cluster keeps trying."""
+"""After this long without a leader a message is printed; the cluster keeps trying."""
 LOOK_EVERY_S = 1.0
-"""Seconds between two checks whether a node has ended."""
 
 
 class _Ended(Exception):
-    """A signal came."""
+    """Leaves the foreground loop after SIGINT, SIGTERM or SIGHUP."""
 
 
 def run_foreground(cluster: Processes, say: Callable[[str], None], timing: str = "") -> int:
-    """Run the cluster until SIGINT, SIGTERM or SIGHUP, then end it; returns the exit code. A second signal kills the
-    nodes and ends the program at once.
+    """Run the cluster until SIGINT, SIGTERM or SIGHUP, and return the exit code. Main thread only.
 
-    Must be called on the main thread, because of the signals. Nodes that die are not restarted. `say` gets lines for
-    the user, ``timing`` among them. Raises UsageError if the cluster can't be started, and ClusterError if it
-    does not get ready.
+    A second signal kills the nodes and exits at once. Nodes that die are not restarted. `say` prints lines for the
+    user, including ``timing``. Raises UsageError if the cluster can't be started, and ClusterError if it does not get
+    ready.
     """
     ended = False
 

@@ -35,9 +35,9 @@ class _Meta1(msgspec.Struct):
 
 
 def rewrite(node: Path, fresh: Callable[[Path], Path]) -> None:
-    """Write a node's files in the present format, each to the path that ``fresh`` gives for it.
+    """Write a node's files in the current format, each to the path that ``new_path`` maps it to.
 
-    Raises DamagedError, and OSError when a file can't be read or written.
+    Raises DamagedError or OSError.
     """
     if not (node / JOURNAL).exists():
         return
@@ -125,7 +125,6 @@ def _journal(path: Path) -> list[RaftEntry]:
 
 
 def _entry(command: bytes, index: int, term: int) -> RaftEntry:
-    """The entry with its command in the present form."""
     if command[:1] == bytes([log_entries.REGULAR]):
         command = command[:1] + log_entries.dumps(_Plain(io.BytesIO(command[1:])).load())
     log_entries.check(command)
@@ -149,4 +148,3 @@ _BROKEN = (
     MemoryError,
     OverflowError,
 )
-"""What reading a damaged pickle, or one of other values, can raise."""

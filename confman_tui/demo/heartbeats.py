@@ -1,5 +1,7 @@
-"""Measures how long the other nodes take to answer a leader. Messages and their answers carry the number of the round,
-since they can be lost or late."""
+"""Measures how long followers take to respond to the leader's heartbeats.
+
+Messages and responses carry their round's number, because they can be lost or late.
+"""
 
 from __future__ import annotations
 
@@ -14,34 +16,27 @@ from confman_tui.demo.pysyncobj_hacks import clock
 from confman_tui.systems import confman_metrics as names
 
 MOST_ROUNDS: Final = 200
-"""Most rounds that wait for answers; older ones are dropped."""
 ROUND: Final = "heartbeat_round"
-"""The field of a message with the number of its round."""
 
 
 @dataclass(slots=True)
 class _Round:
     began: float
     asked: dict[str, float] = field(default_factory=dict)
-    """When the message to each node was sent."""
     answers: int = 0
 
 
 class HeartbeatRounds:
-    """The rounds of a leader. The messages it sends to all nodes at once are a round, which ends when a majority has
-    answered."""
+    """Times heartbeat rounds: from the leader's messages to all nodes until a majority has responded."""
 
     def __init__(self, metrics: NodeMetrics, nodes: int) -> None:
-        """``nodes``: how many the cluster has."""
         self._metrics = metrics
         self._wanted = nodes // 2
-        """Answers that make a majority with the leader itself."""
         self._number = 0
         self._rounds: dict[int, _Round] = {}
 
     def sent(self, node: Node, message: Message) -> Message:
-        """The leader sends a node a message, with or without entries. Returns the message with the number of its
-        round."""
+        """Record when the leader sends a message, and return the message with its round's number."""
         present = self._rounds.get(self._number)
         if present is None or node.id in present.asked:
             self._number += 1
@@ -52,7 +47,6 @@ class HeartbeatRounds:
         return {**message, ROUND: self._number}
 
     def answered(self, node: Node, message: Message) -> None:
-        """A node answered."""
         answered = self._rounds.get(message.get(ROUND, 0))
         if answered is None or node.id not in answered.asked:
             return

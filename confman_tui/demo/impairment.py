@@ -15,34 +15,34 @@ from confman_tui.demo.log_matching import Message
 from confman_tui.demo.node_contract import Impair
 
 MOST_LATE = 10_000
-"""Most delayed messages; further entries are dropped, and requested again later."""
+"""Beyond this, messages with log entries are dropped; the follower requests the entries again."""
 
 Send = Callable[[Message], None]
 
 
 class Impairment:
-    """The state of a node's impairment, initially none. Used in the event loop of the links."""
+    """The message delay and loss on one node's links, initially none. Used on the links' event loop."""
 
     def __init__(self, one_way_s: float = 0.0) -> None:
-        """``one_way_s``: the delay of all messages, which is no fault and stays after `heal`."""
+        """``one_way_s`` is the base delay of all messages, which `heal` does not remove."""
         self._one_way_s = one_way_s
         self._mute = False
         self._deaf = False
         self._delay_s = 0.0
         self._loss = 0.0
         self._late: deque[tuple[float, Send, Message]] = deque()
-        """Delayed messages in order: when to send, how, and the message."""
+        """Due time, send function and message, in order."""
         self._timer: asyncio.TimerHandle | None = None
 
     def add(self, worse: Impair) -> None:
-        """Set the given impairments; the others stay."""
+        """Apply the impairments that the command sets; the others stay."""
         self._mute = self._mute or worse.mute
         self._deaf = self._deaf or worse.deaf
         self._delay_s = worse.delay_s or self._delay_s
         self._loss = worse.loss or self._loss
 
     def heal(self) -> None:
-        """End all impairments, and send delayed messages as soon as the usual delay allows, in order."""
+        """End all impairments, and send the delayed messages in order, as soon as the base delay allows."""
         self._mute = self._deaf = False
         self._late = deque((due - self._delay_s, send, message) for due, send, message in self._late)
         self._delay_s = self._loss = 0.0
@@ -50,7 +50,6 @@ class Impairment:
             self._send_due()
 
     def close(self) -> None:
-        """Drop all delayed messages."""
         self._late.clear()
         self._flush(float("inf"))
 
@@ -88,10 +87,10 @@ class Impairment:
             send(message)
 
     def loses_incoming(self, message: Message) -> bool:
-        """Whether a message from another node is lost.
+        """Decide whether to drop a message from another node.
 
-        Parts of a snapshot never are: PySyncObj joins them without checking for gaps, so a loss would damage the data,
-        which no network does to a stream.
+        Random loss spares snapshot parts: PySyncObj joins them without checking for gaps, so a loss would corrupt the
+        data, which no network does to a stream.
         """
         if self._deaf:
             return True

@@ -28,7 +28,6 @@ log = logging.getLogger(__name__)
 
 JOURNAL, META = "journal", "meta.json"
 _PART_BYTES = 1024 * 1024
-"""Entries are copied to a new file in parts of this size."""
 
 
 class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
@@ -43,11 +42,11 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self._meta_path = folder / META
         self._fsync = fsync
         self.on_largest: Callable[[int], None] = lambda _bytes: None
-        """Called with the size of a command that is larger than all before, before that can be sent."""
+        """Called with the size of a command that is the largest so far, before the command can be sent."""
         self.on_synced: Callable[[float], None] = lambda _seconds: None
-        """Called with the seconds for which the disk was waited for."""
+        """Called with the seconds that an fsync took."""
         self.on_shortened: Callable[[int], None] = lambda _bytes: None
-        """Called with the bytes by which the file got shorter because a snapshot holds what they did."""
+        """Called with the bytes that a log compaction removed from the file."""
         self._meta = meta.load(self._meta_path)
         self._meta_saved = True
         if not self._path.exists() and not self._path.is_symlink():
@@ -56,19 +55,18 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         contents = journal_file.read(disk.read_plain(self._path), self._path)
         self._entries = contents.entries
         self._ends = contents.ends
-        """The end of each entry's record in the file."""
+        """The byte offset at which each entry's record ends."""
         self._largest = max((len(command) for command, _, _ in self._entries), default=0)
         if contents.cut:
             log.warning("%s: cut off %s", self._path.absolute(), contents.cut)
             os.ftruncate(self._fd, self.size)
         self._mark = Mark(self._path, self._fd)
         self._unsynced = fsync
-        """Whether entries may not be on the disk yet."""
         self.sync()
         self._mark.set(self.size)
 
     def _make(self) -> None:
-        """Create a new file, which is valid from its first moment."""
+        """Create an empty journal atomically."""
         fresh = self._path.with_suffix(".new")
         fd = disk.create(fresh)
         try:
@@ -87,7 +85,6 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
     # -- entries
 
     def add(self, command: bytes, idx: int, term: int) -> None:
-        """Append one entry."""
         entry = (command, idx, term)
         data = record(entry)
         disk.write_all(self._fd, data)
@@ -102,7 +99,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self._entries.append(entry)
 
     def sync(self) -> None:
-        """With ``fsync``: wait until all entries are on the disk. To be called before a message about one is sent."""
+        """Flush all entries to disk if ``fsync`` is on. Call this before sending a message about an entry."""
         if self._unsynced:
             began = perf_counter()
             disk.sync_file(self._fd)
@@ -112,17 +109,15 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
 
     @property
     def unsynced(self) -> bool:
-        """Whether `sync` has anything to do."""
         return self._unsynced
 
     @property
     def size(self) -> int:
-        """Bytes of the file."""
+        """The file's size in bytes."""
         return self._ends[-1] if self._ends else HEAD_BYTES
 
     @property
     def largest(self) -> int:
-        """Bytes of the largest command that the journal has held since it was last shortened."""
         return self._largest
 
     def _note_largest(self, size: int) -> None:
@@ -130,13 +125,11 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self.on_largest(size)
 
     def clear(self) -> None:
-        """Drop every entry (before those of a snapshot from the leader are added)."""
         self._cut_to(HEAD_BYTES, 1)
         self._entries.clear()
         self._ends.clear()
 
     def deleteEntriesFrom(self, entryFrom: int) -> None:
-        """Drop the entries from this position on: they conflict with the leader's."""
         if entryFrom >= len(self._entries):
             return
         first = self._entries[0][1]
@@ -145,8 +138,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         del self._ends[entryFrom:]
 
     def _cut_to(self, end: int, last_index: int) -> None:
-        """Cut off the file after this byte. Mark and commit index are lowered first, because a file shorter than they
-        say counts as damaged."""
+        """Truncate the file, after lowering the end mark and commit index: a file shorter than those is damaged."""
         if self._meta.commit > last_index:
             self._meta.commit = last_index
             self._save_meta()
@@ -226,17 +218,15 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
 
     @property
     def stored_commit(self) -> int:
-        """The commit index on disk."""
         return self._meta.commit
 
     def getRaftCommitIndex(self) -> int:
-        """The stored commit index, but never beyond the log: entries that aren't in the log must not count as
-        committed."""
+        """Return the stored commit index, capped at the log's end: missing entries must not count as committed."""
         last = self._entries[-1][1] if self._entries else 1
         return max(1, min(self._meta.commit, last))
 
     def onOneSecondTimer(self) -> None:
-        """The commit index may lag on disk: the leader sends it again."""
+        """Save the commit index if it changed. It may lag on disk, because the leader sends it again."""
         if not self._meta_saved:
             self._save_meta()
 

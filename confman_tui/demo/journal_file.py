@@ -31,9 +31,8 @@ RaftEntry = tuple[bytes, int, int]
 
 MAGIC = b"confman-demo-journal-2\n\0"
 _KIND = b"confman-demo-journal-"
-"""The beginning of the file in all versions."""
 HEAD_BYTES = len(MAGIC) + 8
-"""The kind and the mark."""
+"""The magic bytes and the end mark."""
 
 _TAG = b"\xc5REC"
 """Marks the beginning of a record, so that records can be found in a damaged file."""
@@ -43,13 +42,12 @@ _RECORD_HEAD = _HEAD.size + _CHECK.size
 
 
 def mark_of(end: int) -> int:
-    """Encode the mark for this end: 48 bits of offset and 16 of checksum, in one word, so that a kill can't leave it
-    half written."""
+    """Pack an offset (48 bits) and its checksum (16 bits) into one word, which a kill can't leave half written."""
     return end << 16 | binascii.crc_hqx(end.to_bytes(6, "little"), 0xFFFF)
 
 
 class Mark:
-    """The mark of an open journal. Raises OSError where the file can't be written."""
+    """Writes the header field that says where an open journal's complete records end. Raises OSError."""
 
     def __init__(self, path: Path, fd: int) -> None:
         self._words: memoryview | None = None
@@ -61,14 +59,13 @@ class Mark:
             self._fd = disk.open_plain(path, os.O_WRONLY)
 
     def set(self, end: int) -> None:
-        """Set the mark: everything before this byte is complete."""
+        """Record that everything before byte ``end`` is complete."""
         if self._words is not None:
             self._words[len(MAGIC) // 8] = mark_of(end)
         else:
             os.pwrite(self._fd, struct.pack("=Q", mark_of(end)), len(MAGIC))
 
     def close(self) -> None:
-        """Release the mapping; the file stays as it is."""
         if self._words is not None:
             self._words.release()
         else:
@@ -76,25 +73,24 @@ class Mark:
 
 
 def new_head(records: int = 0) -> bytes:
-    """The beginning of a journal that is followed by this many bytes of complete records."""
+    """Return the header of a journal that has ``records`` bytes of complete records."""
     return MAGIC + struct.pack("=Q", mark_of(HEAD_BYTES + records))
 
 
 def record(entry: RaftEntry) -> bytes:
-    """The record of one entry."""
     command, index, term = entry
     head = _HEAD.pack(_TAG, len(command), index, term, zlib.crc32(command))
     return head + _CHECK.pack(zlib.crc32(head)) + command
 
 
 class Contents(NamedTuple):
-    """The content of a journal's file."""
+    """The parsed content of a journal file."""
 
     entries: list[RaftEntry]
     ends: list[int]
-    """Where each entry's record ends in the file."""
+    """The byte offset at which each entry's record ends."""
     cut: str
-    """The incomplete end that must be cut off, in words; empty if there is none."""
+    """A description of the incomplete end that must be cut off; empty if there is none."""
 
 
 class _BadRecordError(Exception):
@@ -103,7 +99,7 @@ class _BadRecordError(Exception):
     def __init__(self, why: str, *, short: bool) -> None:
         super().__init__(why)
         self.short = short
-        """The record is fine as far as the file goes, but cut short."""
+        """Whether the record is valid up to the end of the file, but incomplete."""
 
 
 def read(data: bytes, path: Path) -> Contents:

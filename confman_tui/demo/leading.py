@@ -1,5 +1,4 @@
-"""Decides what a leader sends without being asked: the entries that followers lack, and a new commit index soon
-after."""
+"""Makes a leader send missing entries and a new commit index without waiting for the next heartbeat."""
 
 from __future__ import annotations
 
@@ -13,23 +12,22 @@ COMMIT_NOTICE_S = 0.002
 
 
 class Leading:
-    """Used while the node leads; `note_sent` is called for what PySyncObj sends itself."""
+    """Sends entries and the commit index while the node leads. Call `note_sent` when PySyncObj itself has sent."""
 
     def __init__(self, core: SyncObj, internals: SyncObjInternals, links: Links) -> None:
         self._core = core
         self._internals = internals
         self._links = links
         self._sent_commit = 0
-        """The commit index that was last sent."""
         self.notice_at: float | None = None
-        """When to send the commit index if nothing else does."""
+        """When to send the commit index if no other message carries it."""
 
     def tick(self, now: float) -> None:
         """Send what is due; called after each of PySyncObj's ticks."""
         core, internals = self._core, self._internals
         last = internals.log[-1][1]
         if not self._links.peers:
-            # Without followers, no answer will cause the tick that commits.
+            # Without followers, no response will cause the tick that commits.
             if core.raftLastApplied < last:
                 internals.log.sync()
                 core.doTick(0)

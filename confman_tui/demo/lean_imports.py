@@ -11,7 +11,7 @@ from typing import Any, cast
 
 
 def leave_out() -> None:
-    """Block these imports. To be called in a node's process before the libraries are imported."""
+    """Stub out uvicorn's command line and `cryptography`. Call this before importing uvicorn and PySyncObj."""
     # uvicorn's command line brings click and multiprocessing
     command_line = sys.modules["uvicorn.main"] = ModuleType("uvicorn.main")
     for name in ("Server", "main", "run"):

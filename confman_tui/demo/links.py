@@ -25,14 +25,13 @@ log = logging.getLogger(__name__)
 
 SOCKET_NAME = "raft.sock"
 RETRY_S = 0.1
-"""Seconds between attempts to connect to a missing node."""
 MAX_QUEUED_BYTES = 4 * 1024 * 1024
-"""If more bytes than this wait for a node that doesn't read, its entries are dropped; it asks for them later."""
+"""Beyond this, log entries for a node that doesn't read are dropped; the node requests them later."""
 _FRAME = struct.Struct("<Q")
 
 
 class _Frames(asyncio.Protocol):
-    """Splits incoming bytes into messages."""
+    """A connection that carries length-prefixed, pickled messages."""
 
     def __init__(self, on_message: Callable[[_Frames, Any], None], on_lost: Callable[[_Frames], None]) -> None:
         self._on_message = on_message
@@ -95,10 +94,10 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self.on_message: Callable[[Node, Message], None] = lambda _node, _message: None
         self.before_sending: Callable[[Node, Message], Message] = lambda _node, message: message
         self.on_cut: Callable[[Node], None] = lambda _node: None
-        """Called when the link to a node is lost, perhaps with messages in transit."""
+        """Messages in transit may have been lost with the link."""
         self._silent_after = silent_after_s
         self._outgoing: dict[str, _Frames] = {}
-        """Links that the other side has accepted."""
+        """Links that the peer has accepted."""
         self._incoming: set[_Frames] = set()
         self._connected: set[str] = set()
         self._last_message: dict[str, float] = {}
@@ -106,15 +105,13 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self._tasks: list[asyncio.Task[None]] = []
         self._server: asyncio.AbstractServer | None = None
         self._cut_from: set[str] = set()
-        """The nodes with which no link is opened or accepted."""
         self.impairment = Impairment(rtt_s / 2)
-        """Impairments of the links while they are up."""
         self._loop: asyncio.AbstractEventLoop | None = None
 
-    # -- life
+    # -- lifecycle
 
     async def open(self) -> None:
-        """Listen, and keep trying to reach the others until `destroy`."""
+        """Listen, and keep connecting to the peers until `destroy`."""
         self._loop = asyncio.get_running_loop()
         Path(SOCKET_NAME).unlink(missing_ok=True)  # noqa: ASYNC240  # once, before anything is served
         self._server = await self._loop.create_unix_server(self._accept, SOCKET_NAME)
@@ -123,7 +120,6 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
             self._tasks.append(self._loop.create_task(self._reach(name)))
 
     def destroy(self) -> None:
-        """Close everything."""
         for task in self._tasks:
             task.cancel()
         self.impairment.close()
@@ -138,19 +134,16 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
     # -- isolation
 
     def isolate(self) -> None:
-        """Cut all links in both directions until `heal`."""
         self._cut_from.update(self.peers)
         self._cut()
 
     def partition(self, peer: str) -> None:
-        """Cut the links with one node in both directions until `heal`."""
         self._cut_from.add(peer)
         for link in (self._outgoing.get(peer), *(link for link in self._incoming if link.peer is self.peers[peer])):
             if link is not None:
                 link.abort()
 
     def heal(self) -> None:
-        """Restore the links, and end all impairments."""
         self._cut_from.clear()
         self.impairment.heal()
         for event in self._wake.values():
@@ -232,7 +225,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         elif message["type"] != "pong":
             self.on_message(link.peer, message)
 
-    # -- who is there
+    # -- connected peers
 
     def _set_connected(self, name: str, connected: bool) -> None:
         if connected == (name in self._connected):
@@ -250,15 +243,14 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         return frozenset(self._connected)
 
     def ping(self) -> None:
-        """Ask each node to answer."""
         for node in self.peers.values():
             self.send(node, {"type": "ping"})
 
     def drop_silent(self, *, forgive: bool) -> None:
-        """Count nodes as gone if they have sent nothing for long, such as paused ones, whose links stay up.
+        """Count peers as disconnected after a long silence; a paused node's links stay up.
 
-        A node that sees no other doesn't start elections, so terms don't rise while the others are paused. `forgive`
-        restarts the wait, for when this process itself was not running.
+        A node that sees no peer starts no elections, so terms don't rise while the others are paused. ``restart_wait``
+        is for when this process itself was not running.
         """
         assert self._loop is not None
         now = self._loop.time()
@@ -281,5 +273,4 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         return True
 
     def hand_over(self, node: Node, message: Message) -> None:
-        """Pass a message on to PySyncObj."""
         self._onMessageReceived(node, message)

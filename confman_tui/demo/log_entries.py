@@ -44,16 +44,15 @@ _encode = msgspec.msgpack.Encoder().encode
 _tuple = msgspec.structs.astuple
 
 _APPLY = 0
-"""PySyncObj's number of the only replicated method, `Store.apply`."""
+"""PySyncObj's number for the only replicated method, `Store.apply`."""
 REGULAR, NO_OP = 0, 1
-"""The first byte of an entry, with PySyncObj's numbers: a call of that method, or the empty entry of a new leader."""
+"""An entry's first byte, as PySyncObj numbers it: a call of `Store.apply`, or a new leader's empty entry."""
 _NO_OP = bytes([NO_OP])
 _REGULAR = bytes([REGULAR])
 
 
 def encoded(data: Any) -> bytes:
-    """Encode plain data as MessagePack. Half a surrogate pair, which JSON allows and UTF-8 does not, becomes a question
-    mark, as in every answer."""
+    """Encode plain data as MessagePack. A lone surrogate, valid in JSON but not in UTF-8, becomes ``?``."""
     try:
         return _encode(data)
     except UnicodeEncodeError:
@@ -69,7 +68,7 @@ def _whole_characters(data: Any) -> Any:
 
 
 def dumps(call: tuple[int, tuple[Any, ...]]) -> bytes:
-    """A call of `Store.apply`, as PySyncObj describes it: the method's number and the arguments."""
+    """Encode a call of `Store.apply`, given in PySyncObj's form: method number and arguments."""
     number, arguments = call
     if number != _APPLY:
         raise ValueError(f"method {number} is no command of the store")

@@ -1,9 +1,9 @@
 """Raft's log matching rules, applied to messages before PySyncObj gets them.
 
-PySyncObj 0.3.17 always cuts its log after `prevLogIdx`, even if it already has the same entries. And its leader resends
-entries whenever an answer comes while more are in transit, so under load entries often come twice. A follower that is
-killed between cutting and adding them again lacks entries that it had acknowledged. Raft (section 5.3) cuts only on a
-conflict, and these functions change each message so that PySyncObj does the same.
+PySyncObj 0.3.17 always truncates its log after `prevLogIdx`, even if it already has the same entries. Its leader
+resends entries whenever a response arrives while more are in transit, so under load entries often come twice. A
+follower that is killed between truncating and appending then lacks entries that it had acknowledged. Raft (section 5.3)
+truncates only on a conflict, and these functions rewrite each message so that PySyncObj does too.
 """
 
 from __future__ import annotations
@@ -23,13 +23,12 @@ class PlainUnpickler(pickle.Unpickler):
 
 
 def plain_loads(data: bytes | memoryview) -> Any:
-    """Unpickle a message from another node. Raises UnpicklingError or EOFError if it is cut short or contains anything
-    but plain data."""
+    """Unpickle a peer's message. Raises UnpicklingError or EOFError if it is truncated or not plain data."""
     return PlainUnpickler(io.BytesIO(data)).load()
 
 
 class Log(Protocol):
-    """The part of the journal that is used here: entries of (command, index, term) with consecutive indexes."""
+    """The part of the journal used here: entries of (command, index, term) with consecutive indexes."""
 
     def __len__(self) -> int: ...
 
@@ -40,9 +39,7 @@ class Outcome(NamedTuple):
     """What to do with a message."""
 
     deliver: Message | None
-    """The message for PySyncObj."""
     reply: Message | None = None
-    """The answer to the sender, sent afterwards."""
 
 
 def without_known_entries(log: Log, message: Message) -> Outcome:
@@ -71,7 +68,7 @@ def without_known_entries(log: Log, message: Message) -> Outcome:
 
 
 def heartbeat(message: Message, commit_index: int = 0) -> Message:
-    """The heartbeat in an `append_entries`, without anything that would change the log."""
+    """Reduce an `append_entries` to a heartbeat, which does not change the log."""
     return {"type": "append_entries", "term": message["term"], "commit_index": commit_index}
 
 
@@ -80,5 +77,5 @@ def _shortened(message: Message, log: Log, first: int, previous: int, entries: l
 
 
 def next_index(index: int) -> Message:
-    """A follower's answer: its log matches up to this entry, which the leader should send next."""
+    """Return a follower's response that its log matches up to ``index``, the entry that it needs next."""
     return {"type": "next_node_idx", "next_node_idx": index, "reset": False, "success": True}

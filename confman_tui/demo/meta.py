@@ -13,7 +13,6 @@ from confman_tui.demo import disk
 from confman_tui.demo.disk import DamagedError
 
 _LIMIT = 64 * 1024
-"""Most bytes of such a file."""
 
 
 class Meta(msgspec.Struct):
@@ -21,7 +20,7 @@ class Meta(msgspec.Struct):
 
     term: Annotated[int, msgspec.Meta(ge=0)] = 0
     vote: str | None = None
-    """The node that it voted for in this term."""
+    """The candidate that this node voted for in this term."""
     commit: Annotated[int, msgspec.Meta(ge=1)] = 1
     """Index of the last entry known to be committed; may lag."""
 
@@ -39,7 +38,7 @@ _decode = msgspec.json.Decoder(_Stored).decode
 
 
 def load(path: Path) -> Meta:
-    """Read the file; without one, the values of a new node. Raises DamagedError, and OSError when it can't be read."""
+    """Read the file, or return a new node's values if it is missing. Raises DamagedError or OSError."""
     if not path.exists() and not path.is_symlink():
         return Meta()
     try:
@@ -52,7 +51,7 @@ def load(path: Path) -> Meta:
 
 
 def save(path: Path, meta: Meta, *, fsync: bool) -> None:
-    """Replace the file in one step. Raises OSError."""
+    """Replace the file atomically. Raises OSError."""
     fresh = path.with_suffix(".new")
     fd = disk.create(fresh)
     try:

@@ -27,7 +27,7 @@ _HELP: Final = {
 
 
 class _Histogram:
-    """Values counted by class, and their sum."""
+    """A Prometheus histogram: counts by bucket, and the sum."""
 
     __slots__ = ("counts", "total")
 
@@ -47,7 +47,7 @@ class _Histogram:
 
 
 class NodeMetrics:
-    """Counts since the node's start. As with Confman, a series appears with its first event."""
+    """A node's Prometheus metrics since its start. As in Confman, a series appears with its first event."""
 
     def __init__(self) -> None:
         self._transitions: defaultdict[str, int] = defaultdict(int)
@@ -55,27 +55,24 @@ class NodeMetrics:
         self._responses: defaultdict[tuple[str, str], _Histogram] = defaultdict(_Histogram)
 
     def became(self, role: str) -> None:
-        """The node changed its role; ``role`` is one of the names of transitions."""
+        """Count a change of role; ``role`` is the transition's metric name."""
         self._transitions[role] += 1
 
     def heartbeat_round(self, seconds: float) -> None:
-        """A majority has answered this leader's round after this time."""
         self._histograms[names.HEARTBEATS].add(seconds * 1000)
 
     def response(self, message: str, node: str, seconds: float) -> None:
-        """Another node (by its Raft name) took this long to answer a message of this kind."""
+        """Record how long a peer, given by its Raft name, took to respond to this kind of message."""
         self._responses[message, node].add(seconds * 1000)
 
     def flushed(self, seconds: float) -> None:
-        """Entries were flushed to the disk."""
         self._histograms[names.FLUSHES].add(seconds * 1000)
 
     def deleted(self, size_bytes: int) -> None:
-        """This much was removed from the journal because a snapshot holds it."""
         self._histograms[names.DELETED].add(size_bytes)
 
     def exposition(self, name: str, addresses: Mapping[str, str], commits: int = 0) -> str:
-        """All metrics in Prometheus' text format; ``name`` is this node's, ``addresses`` are all nodes' base URLs."""
+        """Render all metrics. ``name`` is this node's Raft name; ``addresses`` maps Raft names to base URLs."""
         server = f'dotnext_raft_server_address="{addresses[name]}/"'
         raft, log = f'otel_scope_name="{_SERVER}",{server}', f'otel_scope_name="{_LOG}"'
         lines = [

@@ -1,6 +1,6 @@
-"""One node of the demo cluster, as a process. Its arguments are its name and its folder.
+"""The entry point of a demo node's process. Its arguments are the node's name and folder.
 
-Started by `confman_tui.demo.supervisor` only. It reads commands from standard input, and ends when that is closed.
+Started only by `DemoCluster`. The node reads commands from standard input, and exits when that is closed.
 """
 
 from __future__ import annotations
@@ -13,7 +13,6 @@ from confman_tui.demo.node_contract import NodeOptions
 
 
 def main() -> None:
-    """The process's life."""
     # Before the slow imports, so that the program's death is noticed almost from the beginning.
     _name, folder = end_with_program()
     os.chdir(folder)

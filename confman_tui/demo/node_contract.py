@@ -18,23 +18,21 @@ EXIT_FOLDER_TAKEN = 75
 
 @dataclass(frozen=True, slots=True)
 class NodeOptions:
-    """A node's settings: the first message to it."""
+    """A node's settings, sent as the first message to its process."""
 
     name: str
     nodes: dict[str, str]
-    """Base URL by name, of all nodes, this one included."""
+    """The base URL of every node, this one included, by name."""
     election_timeout_ms: tuple[int, int]
-    """Shortest and longest time without a message from a leader before it starts an election."""
+    """Min and max time without a message from a leader before the node starts an election."""
     compact_after: int
-    """Log entries after which it writes a snapshot and starts a new log."""
+    """The number of log entries after which the node writes a snapshot and compacts its log."""
     first_election: bool
     """Whether the whole cluster is starting, so that the first election may come sooner."""
     fsync: bool = False
-    """Whether data must be on the disk before it counts."""
     heartbeat_ms: int | None = None
     """None: 100 ms, or a fifth of the shortest election timeout if that is less."""
     rtt_ms: int = 0
-    """The round-trip time that is added between all nodes."""
 
 
 class Isolate(msgspec.Struct, frozen=True, tag=True):
@@ -55,7 +53,6 @@ class Impair(msgspec.Struct, frozen=True, tag=True):
     deaf: bool = False
     """Messages from others to this node are lost."""
     delay_s: float = 0.0
-    """Delay of messages from this node to others, in seconds."""
     loss: float = 0.0
     """Share of messages from others to this node that are lost, 0 to 1."""
 

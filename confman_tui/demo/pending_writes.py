@@ -11,17 +11,17 @@ from confman_tui.demo.raft_model import WriteResult
 from confman_tui.demo.reads import RPC_TIMEOUT_S
 
 Done = Callable[[bool | None, int], None]
-"""PySyncObj's callback, with the command's result and a FAIL_REASON."""
+"""PySyncObj's callback, called with the command's result and a FAIL_REASON."""
 
 
 class PendingWrites:
-    """Belongs to one event loop."""
+    """Lets request handlers await the commit of their writes. Belongs to one event loop."""
 
     def __init__(self) -> None:
         self._futures: set[asyncio.Future[WriteResult]] = set()
 
     async def result_of(self, replicate: Callable[[Done], None]) -> WriteResult:
-        """Call ``replicate`` with a callback, and wait at most `RPC_TIMEOUT_S` for that."""
+        """Call ``replicate`` with a callback, and wait at most `RPC_TIMEOUT_S` for the write's result."""
         loop = asyncio.get_running_loop()
         future: asyncio.Future[WriteResult] = loop.create_future()
         self._futures.add(future)
@@ -42,7 +42,7 @@ class PendingWrites:
             self._futures.discard(future)
 
     def give_up(self) -> None:
-        """The node no longer leads: end all waits, which would be in vain."""
+        """Resolve all pending writes as indeterminate, because the node no longer leads."""
         for future in self._futures:
             if not future.done():
                 future.set_result(WriteResult.UNKNOWN)

@@ -1,4 +1,4 @@
-"""The nodes' HTTP ports: the usual ones, given ones, or free ones."""
+"""Chooses the nodes' HTTP ports: the default ones, those that the user named, or free ones."""
 
 from __future__ import annotations
 
@@ -17,8 +17,10 @@ PORT_STEP = 100
 
 
 def choose(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> tuple[int, ...]:
-    """A port for each node: the given ones; free ones for "auto"; for None 6100, 6200 and so on, or free ones when one
-    of these is taken. Raises UsageError."""
+    """Return a port for each node. Raises UsageError.
+
+    "auto" picks free ports. None picks 6100, 6200 and so on, or free ports if one of those is taken.
+    """
     if ports is None:
         usual = tuple(FIRST_PORT + PORT_STEP * number for number in range(nodes))
         try:
@@ -41,10 +43,9 @@ def choose(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> tuple[i
 
 
 def _free_ports(count: int) -> tuple[int, ...]:
-    """Free ports outside the range that the kernel uses for clients.
+    """Return free ports below the kernel's ephemeral range.
 
-    Within that range, a client could take a killed node's port, or even connect to itself when it tries to reach the
-    node.
+    Within that range, a client could take a killed node's port, or even connect to itself.
     """
     low = 32768
     with contextlib.suppress(OSError, ValueError):
@@ -62,7 +63,7 @@ def _free_ports(count: int) -> tuple[int, ...]:
 
 
 def check_free(port: int) -> None:
-    """Raise UsageError if listening on this port is not possible."""
+    """Raise UsageError if the port can't be listened on."""
     with socket.socket() as probe:
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
@@ -72,7 +73,6 @@ def check_free(port: int) -> None:
 
 
 def taken(port: int | str, why: str | None) -> UsageError:
-    """The sentence for a port that can't be used."""
     return UsageError(
         f"Port {port} on {HOST} can't be used for the demo cluster ({why}); "
         "use --demo-ports auto, or name free ports with --demo-ports."

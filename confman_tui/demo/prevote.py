@@ -1,9 +1,9 @@
-"""Raft's pre-vote: a node asks the others before it starts an election. Confman's Raft has this, PySyncObj does not.
+"""Raft's pre-vote: a node polls its peers before it starts an election. Confman has this, PySyncObj does not.
 
-Without it, a node that comes back after an isolation, or was slow, would start an election in a higher term and depose
-a healthy leader. With it, a node starts an election only if a majority confirms that it has had no message from a
-leader for the shortest election timeout either, and that the node's log is at least as complete as its own (Ongaro's
-thesis, section 9.6). Terms also don't rise while a majority is away.
+Without it, a node that was isolated or slow would start an election in a higher term and depose a healthy leader. With
+it, a majority must confirm that they too have not heard from a leader for the shortest election timeout, and that the
+node's log is at least as complete as theirs (Ongaro's thesis, section 9.6). Terms also don't rise while a majority is
+away.
 """
 
 from __future__ import annotations
@@ -29,26 +29,25 @@ class PreVote:
         self._links = links
         self._shortest, self._longest = election_timeout_s
         self._ask_every_s = ASK_AGAIN_S + rtt_s
-        """Asking again discards the responses that are still in transit."""
+        """Includes the round trip, because a new round discards the responses that are still in transit."""
         self._leader_sent_at = float("-inf")
         self._held: float | None = None
-        """The deadline that was set to postpone an election; None while the leader's time is not over."""
+        """The deadline that was set to postpone an election; None until the election timeout has passed."""
         self._round = 0
         self._ask_at = 0.0
         self._agreeing: set[str] = set()
         self._asked_at = 0.0
         self._unanswered: set[str] = set()
-        """Nodes that were asked in the present round and have not agreed."""
+        """Peers that have not granted the current round's request."""
         self.on_answer: Callable[[str, float], None] = lambda _node, _seconds: None
-        """Called with the name of a node that agreed, or was given up, and for how long that was waited for."""
+        """Called with a peer's name and the seconds until it granted the pre-vote, or until the round ended."""
 
     @property
     def standing(self) -> bool:
-        """Whether the leader has been silent for the election timeout, and the others are being asked."""
+        """Whether the election timeout has passed, and pre-votes are being collected."""
         return self._held is not None and self._held == self._internals.election_deadline
 
     def on_leader(self, now: float) -> None:
-        """Note a message from a leader."""
         self._leader_sent_at = now
 
     def before_tick(self, now: float) -> None:
@@ -60,7 +59,7 @@ class PreVote:
                 return
             self._ask_at = now
             self._unanswered.clear()
-            # Who agreed then may have a leader since.
+            # Peers that granted an earlier round may have a leader by now.
             self._agreeing.clear()
         if 1 + len(self._agreeing) > (1 + len(self._links.peers)) / 2:
             self._agreeing.clear()
@@ -73,7 +72,7 @@ class PreVote:
         self._held = self._internals.election_deadline = now + self._longest
 
     def next_tick(self) -> float:
-        """The latest time of the next tick that this needs."""
+        """Return the time by which the next tick is needed."""
         return self._ask_at if self.standing else self._internals.election_deadline
 
     def _ask(self, now: float) -> None:
@@ -89,14 +88,13 @@ class PreVote:
                 self._unanswered.add(node.id)
 
     def on_question(self, node: Node, message: Message, now: float, *, leads: bool) -> None:
-        """Another node asks whether it may start an election."""
+        """Grant a peer's pre-vote if the leader is silent here too and the peer's log is at least as complete."""
         _, index, term = self._internals.log[-1]
         silent = not leads and now - self._leader_sent_at >= self._shortest
         if silent and (message["term"], message["index"]) >= (term, index):
             self._links.send(node, {"type": "pre_vote_granted", "round": message["round"]})
 
     def on_granted(self, node: Node, message: Message) -> None:
-        """Another node agrees."""
         if message["round"] == self._round and node.id in self._unanswered:
             self._unanswered.discard(node.id)
             self.on_answer(node.id, clock() - self._asked_at)

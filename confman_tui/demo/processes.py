@@ -1,5 +1,4 @@
-"""The nodes of a demo cluster as processes of this machine: starts and ends them, and sends them the signals that
-faults are."""
+"""Runs a demo cluster's nodes as local processes, and injects faults into them with signals."""
 
 from __future__ import annotations
 
@@ -36,7 +35,7 @@ from confman_tui.systems.interface import StatusError, System
 
 @dataclass
 class Node:
-    """One node."""
+    """One node's process, and the faults injected into it."""
 
     name: str
     url: str
@@ -45,34 +44,29 @@ class Node:
     paused: bool = False
     isolated: bool = False
     impaired: bool = False
-    """Its links are up, but impaired."""
     killed: bool = False
     """Killed or stopped by this program."""
     end_reported: bool = False
-    """Whether it was reported that the node ended by itself."""
 
     @property
     def ended(self) -> int | None:
-        """The exit code of the process; None while it runs, and before it is started."""
+        """None while the process runs, and before it is started."""
         return self.process.poll() if self.process is not None else None
 
     @property
     def pid(self) -> int | None:
-        """None: it does not run."""
+        """None if the process is not running."""
         return self.process.pid if self.process is not None and self.process.poll() is None else None
 
 
 class Processes:
-    """The part of a `confman_tui.faults.control.DemoControl` that is the same for all programs that nodes can
-    run. A subclass says how one is launched (`_launch`).
+    """The base of both demo clusters: the part of `DemoControl` that starts, stops and signals processes.
 
-    All methods are thread-safe. Nodes always end with this process, even after SIGKILL.
+    Subclasses implement `_launch`. All methods are thread-safe. Nodes always end with this process, even after SIGKILL.
     """
 
     system: System = CONFMAN
-    """What the nodes are."""
     fsync: bool
-    """Whether the nodes wait for the disk."""
 
     def __init__(
         self,
@@ -96,41 +90,31 @@ class Processes:
         self._nodes: dict[str, Node] = {}
 
     def _launch(self, node: Node, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
-        """Start the node's process. Raises OSError.
+        """Start the node's process, with its output on the descriptor ``log``. Raises OSError.
 
-        Args:
-            node: which one.
-            folder: the cluster's.
-            log: descriptor of the file for its output.
-            first: whether the whole cluster is starting.
+        ``first`` says whether the whole cluster is starting.
         """
         raise NotImplementedError
 
-    # -- life
+    # -- lifecycle
 
     @property
     def urls(self) -> tuple[str, ...]:
-        """The nodes' base URLs, in order."""
         return tuple(f"http://{ports_of.HOST}:{port}" for port in self._ports)
 
     @property
     def pids(self) -> dict[str, int]:
-        """The process id of each node that runs (or is paused), by URL."""
+        """The process id of each running or paused node, by URL."""
         with self._lock:
             return {node.url: node.pid for node in self._nodes.values() if node.pid is not None}
 
     @property
     def data_folder(self) -> Path | None:
-        """Where the nodes' data and log files are, while started."""
         with self._lock:
             return self._folder.path if self._folder is not None else None
 
     def start(self) -> None:
-        """Start the nodes, without waiting for them to be ready.
-
-        Raises:
-            UsageError: a port is taken, or the data folder can't be used.
-        """
+        """Start the nodes without waiting for them. Raises UsageError for a taken port or an unusable data folder."""
         with self._lock:
             if self._folder is not None:
                 return
@@ -186,7 +170,7 @@ class Processes:
             time.sleep(0.02)
 
     def _ask_ready(self, url: str) -> tuple[bool, bool]:
-        """Whether a node is ready, and whether it leads."""
+        """Return whether a node is ready, and whether it leads."""
         asked = self.system.status_request
         connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=0.5)
         try:
@@ -200,7 +184,7 @@ class Processes:
             connection.close()
 
     def _still_starting(self) -> list[str]:
-        """The nodes that have not ended; raises as `wait_ready` does."""
+        """Return the URLs of the nodes that have not exited. Raises like `wait_ready`."""
         with self._lock:
             ended = {node.url: code for node in self._nodes.values() if (code := node.ended) is not None}
             for url, code in ended.items():
@@ -221,7 +205,7 @@ class Processes:
             return tuple(node.url for node in self._nodes.values() if node.ended is not None)
 
     def take_ended(self) -> tuple[EndedNode, ...]:
-        """See `DemoControl`. Empty while another operation on the nodes is in progress."""
+        """Return the unexpected exits not reported yet; nothing while another operation on the nodes is running."""
         if not self._lock.acquire(blocking=False):
             return ()
         try:
@@ -238,7 +222,7 @@ class Processes:
             self._lock.release()
 
     def alive(self, node: str) -> bool:
-        """Whether the node's process exists, even if paused. False for anything but a started node."""
+        """Return whether the node's process exists, even if paused; False for an unknown node."""
         with self._lock:
             found = self._nodes.get(node.rstrip("/"))
             return found is not None and found.pid is not None
@@ -281,7 +265,7 @@ class Processes:
             process.end(0.0)
 
     def terminate(self, node: str) -> FaultCommand:
-        """SIGTERM."""
+        """Send SIGTERM."""
         with self._lock:
             process = self._running(node)
             self._find(node).killed = True
@@ -289,13 +273,13 @@ class Processes:
             return shutdown_of(process.pid, lambda: process.poll() is None)
 
     def pause(self, node: str) -> None:
-        """SIGSTOP."""
+        """Send SIGSTOP."""
         with self._lock:
             self._running(node).send_signal(signal.SIGSTOP)
             self._find(node).paused = True
 
     def resume(self, node: str) -> None:
-        """SIGCONT; nothing happens to a node that is not paused."""
+        """Send SIGCONT, which does nothing to a node that is not paused."""
         with self._lock:
             self._running(node).send_signal(signal.SIGCONT)
             self._find(node).paused = False
@@ -317,7 +301,7 @@ class Processes:
                 raise FaultRefusedError(str(error)) from None
 
     def describe(self, node: str, kind: str = "", peer: str = "") -> str:
-        """The target of a fault: process id and command line."""
+        """Describe the target of a fault by its process id and command line."""
         with self._lock:
             found = self._find(node)
             if found.process is None or found.pid is None:
@@ -327,7 +311,7 @@ class Processes:
             return f"pid {found.pid}{state}: {found.process.command_line}"
 
     def prepare(self, node: str) -> None:
-        """Nothing: its process is known."""
+        """Do nothing: the node's process is already known."""
 
     def _find(self, node: str) -> Node:
         found = self._nodes.get(node.rstrip("/"))

@@ -31,7 +31,7 @@ CHECKED_VERSION = "0.3.17"
 """The version these names and the rules in `log_matching` were read from."""
 
 TRANSITIONS: Final = {0: names.TO_FOLLOWER, 1: names.TO_CANDIDATE, 2: names.TO_LEADER}
-"""What is counted when PySyncObj's state becomes one of these numbers."""
+"""The transition metric for each of PySyncObj's state numbers."""
 
 clock = monotonic
 """The clock of PySyncObj's deadlines, in seconds."""
@@ -81,13 +81,11 @@ class SyncObjInternals:
 
     @property
     def is_leader(self) -> bool:
-        """Whether this node is the leader of its term."""
         leads: bool = self._core._isLeader()
         return leads
 
     @property
     def leader(self) -> Node | None:
-        """The node that this one considers the leader."""
         node: Node | None = self._core._getLeader()
         return node
 
@@ -114,30 +112,30 @@ class SyncObjInternals:
 
     @property
     def last_response(self) -> dict[Node, float]:
-        """Leader: when each node last answered, on `clock`."""
+        """Leader: when each node last responded, on `clock`."""
         times: dict[Node, float] = self._core._SyncObj__lastResponseTime
         return times
 
     @property
     def first_index_of_term(self) -> int | None:
-        """The entry that a new leader appends; it serves once that is committed."""
+        """The index of a new leader's no-op entry; the leader serves once that entry is committed."""
         index: int | None = self._core._SyncObj__noopIDx
         return index
 
     @property
     def next_heartbeat(self) -> float:
-        """Leader: when it next sends without a cause, on `clock`."""
+        """Leader: when the next heartbeat is due, on `clock`."""
         at: float = self._core._SyncObj__newAppendEntriesTime
         return at
 
     def send_entries(self) -> None:
-        """Leader: send what each node lacks, and the commit index, now."""
+        """Send each follower its missing entries and the commit index now."""
         self._core._SyncObj__sendAppendEntries()
 
     def tick(self, *, may_stand: bool) -> None:
-        """PySyncObj's work of one tick. ``may_stand``: whether it may start an election if the deadline is over.
+        """Run one PySyncObj tick.
 
-        The deadline can pass between the caller's look at it and PySyncObj's own.
+        The flag is needed because the election deadline can pass between the caller's check and PySyncObj's.
         """
         deadline = self.election_deadline
         if not may_stand:
@@ -149,6 +147,6 @@ class SyncObjInternals:
                 self.election_deadline = deadline
 
     def election_timeout(self) -> float:
-        """A fresh random election timeout, in seconds."""
+        """Return a new random election timeout, in seconds."""
         seconds: float = self._core._SyncObj__generateRaftTimeout()
         return seconds

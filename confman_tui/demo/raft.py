@@ -1,8 +1,8 @@
-"""One Raft node: runs PySyncObj in the server's event loop, and serves the HTTP side.
+"""One Raft node: runs PySyncObj in the HTTP server's event loop.
 
 With PySyncObj's own tick thread, a write waits for up to three ticks, so the node is either slow or always busy. Here a
-tick happens only when there is something to do (a message, a write, a deadline), so answers are quick and an idle node
-uses no CPU.
+tick happens only when there is something to do (a message, a write, a deadline), so responses are quick and an idle
+node uses no CPU.
 """
 
 from __future__ import annotations
@@ -40,21 +40,20 @@ from confman_tui.systems import confman_metrics as names
 log = logging.getLogger(__name__)
 
 HEARTBEAT_S = 0.1
-"""Default seconds between a leader's heartbeats."""
 MESSAGE_BYTES = 4 * 1024 * 1024
 """Approximate size of one message to a follower: both nodes hold it in memory. It grows with the largest entry and must
 exceed it, because PySyncObj would send a larger entry in parts, and marks the last part wrongly."""
 JOURNAL_BYTES = 64 * 1024 * 1024
-"""A journal is shortened when it has this many bytes and at least half as many as the values: each node holds all of it
-in memory."""
+"""The journal is held in memory, so it is compacted at this size, if also half the size of the values."""
 STALL_S = 0.5
 """A node that didn't run for this long was paused or had no CPU, so its timers say nothing about the others."""
 
 
 class RaftNode:
-    """Runs in the event loop in which it is opened; not thread-safe. The working directory must be the node's folder.
+    """Replicates the store's writes, and makes reads wait for fresh data.
 
-    Raises DamagedError if the stored data is damaged, and OSError if it can't be read or written.
+    Not thread-safe: it runs in the event loop that opens it. The working directory must be the node's folder. Raises
+    DamagedError if the stored data is damaged, and OSError if it can't be read or written.
     """
 
     def __init__(self, settings: RaftSettings, store: Store) -> None:
@@ -69,7 +68,7 @@ class RaftNode:
         self._metrics = metrics = NodeMetrics()
         self._rounds = HeartbeatRounds(metrics, 1 + len(settings.peers))
         self._answering = 0
-        """The round of the message that is being answered."""
+        """The heartbeat round of the message that is being handled."""
         self._writes = PendingWrites()
         self._heap = HeapTrimmer()
         self._reads = ReadBarrier(settings.name, self, self._links)
@@ -119,28 +118,24 @@ class RaftNode:
         self._tick()
 
     def close(self) -> None:
-        """Stop, and close the journal."""
         self._closed = True
         if self._timer is not None:
             self._timer.cancel()
         self._core.destroy()
 
     def isolate(self) -> None:
-        """Cut the links to the other nodes until `heal`."""
         self._links.isolate()
 
     def partition(self, peer: str) -> None:
-        """Cut the link with one node until `heal`."""
         self._links.partition(peer)
 
     def impair(self, worse: Impair) -> None:
-        """Impair the links to the other nodes until `heal`."""
         self._links.impairment.add(worse)
 
     def heal(self) -> None:
         self._links.heal()
 
-    # -- what it knows
+    # -- state
 
     @property
     def status(self) -> RaftStatus:
@@ -153,7 +148,6 @@ class RaftNode:
         return RaftStatus(term, leader.id, False)
 
     def exposition(self, addresses: Mapping[str, str]) -> str:
-        """What it measures of itself, in Prometheus' text format. ``addresses``: each node's base URL by its name."""
         return self._metrics.exposition(self._settings.name, addresses, self.applied)
 
     @property
@@ -163,18 +157,17 @@ class RaftNode:
 
     @property
     def gap(self) -> bool:
-        """Whether it lacks entries that only a snapshot could supply, because the one that came was damaged."""
+        """Whether the node lacks entries that only a snapshot can supply, because the last snapshot was damaged."""
         return bool(self._snapshots.refused)
 
     @property
     def leads(self) -> bool:
-        """Whether it is the leader of its term, even if it does not serve yet."""
+        """Whether this node is the leader of its term, even if it does not serve yet."""
         return self._internals.is_leader
 
     @property
     def leads_surely(self) -> bool:
-        """Whether it serves writes and a majority has answered within the shortest election timeout, so that there can
-        be no other leader yet."""
+        """Whether this node serves writes and heard from a majority within the shortest election timeout."""
         if not self._serving:
             return False
         since = clock() - self._settings.election_timeout_s[0]
@@ -183,24 +176,19 @@ class RaftNode:
 
     @property
     def leader(self) -> str | None:
-        """The name of the node that it considers the leader."""
         return self.status.leader
 
     @property
     def applied(self) -> int:
-        """Index of the last entry applied here."""
         index: int = self._core.raftLastApplied
         return index
 
     def send_commit_index(self) -> int:
-        """Leader: make sure that the followers get the commit index before any later message, and return it."""
+        """Send the followers the commit index ahead of any later message, and return the index. Leader only."""
         return self._leading.send_commit_index()
 
     async def read_barrier(self) -> None:
-        """Wait until every write that was acknowledged before now, by any node, can be read here (see `ReadBarrier`).
-
-        Raises GapError.
-        """
+        """Wait until every write that any node has acknowledged can be read here. Raises LogGapError."""
         if self.gap:
             raise GapError
         await self._reads.wait()
@@ -277,14 +265,14 @@ class RaftNode:
         if message["type"] == "append_entries" and "prevLogIdx" in message:
             return self._rounds.sent(node, message)
         if message["type"] == "next_node_idx":
-            # The leader relies on this answer.
+            # The leader relies on this response.
             self._journal.sync()
             answering, self._answering = self._answering, 0
             return {**message, "term": self._core.raftCurrentTerm, ROUND: answering}
         return message
 
     def _on_next_index(self, node: Node, message: Message) -> None:
-        # PySyncObj's answers have no term, so an answer to entries of an earlier term must not count in this one.
+        # A response to entries of an earlier term must not count; PySyncObj's own responses carry no term.
         if message["term"] != self._core.raftCurrentTerm or not self._internals.is_leader:
             return
         self._rounds.answered(node, message)
@@ -297,7 +285,6 @@ class RaftNode:
     # -- ticks
 
     def wake(self) -> None:
-        """Tick soon: there is something to do."""
         if not self._tick_soon and not self._closed:
             assert self._loop is not None
             self._tick_soon = True
@@ -353,7 +340,7 @@ class RaftNode:
             self.wake()
 
     def _entries_before_compaction(self) -> int:
-        """In proportion to the cost of a snapshot, so that the cost per write stays the same as the data grows."""
+        """Return a threshold in proportion to a snapshot's cost, so that the cost per write stays constant."""
         if self._internals.log.size > max(JOURNAL_BYTES, self._store.characters // 2):
             return 0
         return max(self._settings.compact_after, len(self._store))

@@ -7,7 +7,7 @@ from enum import Enum
 
 
 class GapError(Exception):
-    """The node lacks entries that it can't get yet, so it must not answer as if it had all."""
+    """The node lacks log entries that it can't get yet, so it must not serve reads."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -16,9 +16,9 @@ class RaftStatus:
 
     term: int
     leader: str | None
-    """Name of the node that it considers the leader (perhaps itself); None if it knows none."""
+    """The leader's name, which may be this node's; None if no leader is known."""
     serving: bool
-    """Whether it leads and its first entry of this term is committed: only then it accepts writes."""
+    """Whether the node accepts writes: it leads, and its first entry of this term is committed."""
 
 
 class WriteResult(Enum):
@@ -40,6 +40,6 @@ class RaftSettings:
     first_election: bool
     """Whether the whole cluster is starting: elect as soon as all nodes are connected, instead of after a timeout."""
     fsync: bool = False
-    """Whether journal, term, vote and snapshot must be on the disk before they count, not only with the kernel."""
+    """Whether journal, term, vote and snapshot are fsynced before they are relied on."""
     heartbeat_ms: int | None = None
     rtt_ms: int = 0

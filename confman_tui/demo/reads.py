@@ -1,8 +1,8 @@
 """The read barrier: a read shows every write that any node acknowledged before the read began.
 
-It works like Confman's: the leader reads at once while a majority answers it (its lease). A follower asks the leader
-for its commit index, and waits until it has applied that entry. Without a leader, or without its answer in time, the
-read uses the node's present data ("stale", Confman's default).
+It works like Confman's. The leader reads at once while it has its lease (recent responses from a majority). A follower
+requests the leader's commit index, and waits until it has applied that entry. Without a leader, or without a response
+in time, the read uses the node's current data ("stale", Confman's default).
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from confman_tui.demo.links import Links
 from confman_tui.demo.log_matching import Message
 
 RPC_TIMEOUT_S = 1.5
-"""How long a read waits for the leader's answer, and a write for a majority; as in Confman."""
+"""How long a read waits for the leader's response, and a write for a majority; as in Confman."""
 
 _Read = asyncio.Future[None]
 
@@ -26,25 +26,22 @@ class RaftView(Protocol):
 
     @property
     def leads(self) -> bool:
-        """Whether it is the leader of its term, even if it does not serve yet."""
+        """Whether this node is the leader of its term, even if it does not serve yet."""
 
     @property
     def leads_surely(self) -> bool:
-        """Whether it serves writes and a majority has answered so recently that no other node can."""
+        """Whether this node serves writes and heard from a majority so recently that no other node can lead."""
 
     @property
-    def leader(self) -> str | None:
-        """The name of the node that it considers the leader."""
+    def leader(self) -> str | None: ...
 
     @property
-    def applied(self) -> int:
-        """Index of the last entry applied here."""
+    def applied(self) -> int: ...
 
     def send_commit_index(self) -> int:
-        """Leader: make sure that the followers get the commit index before any later message, and return it."""
+        """Send the followers the commit index ahead of any later message, and return the index. Leader only."""
 
-    def wake(self) -> None:
-        """Tick soon."""
+    def wake(self) -> None: ...
 
 
 class ReadBarrier:
@@ -55,16 +52,14 @@ class ReadBarrier:
         self._raft = raft
         self._links = links
         self._joining: _Read | None = None
-        """Shared by the reads of one turn of the event loop, which ask the leader together."""
+        """Shared by the reads of one event-loop iteration, which send the leader a single request."""
         self._asked: dict[int, _Read] = {}
-        """Reads that wait for the leader's commit index, by the question's number."""
+        """Reads that wait for the leader's commit index, by request id."""
         self._last_question = 0
         self._waiting: list[tuple[int, _Read]] = []
-        """Reads that wait until an entry is applied."""
         self._own: list[_Read] = []
-        """Leader: its own reads that wait until it is sure that it still leads."""
         self._unanswered: list[tuple[Node, int]] = []
-        """Leader: other nodes' questions that wait for the same."""
+        """Leader: read-index requests that wait until the lease is confirmed."""
 
     async def wait(self) -> None:
         """Delay one read, at most by `RPC_TIMEOUT_S`."""
@@ -88,18 +83,16 @@ class ReadBarrier:
             return
         self._last_question += 1
         self._asked[self._last_question] = read
-        # If the link to the leader is down, the question is lost. As on Confman, the read then waits until this node
+        # If the link to the leader is down, the request is lost. As on Confman, the read then waits until this node
         # gives up its leader or the time is over.
         self._links.send(self._links.peers[leader], {"type": "read_index", "question": self._last_question})
 
     def on_question(self, node: Node, message: Message) -> None:
-        """Another node asks for the commit index."""
         if self._raft.leads:
             self._unanswered.append((node, message["question"]))
             self._answer()
 
     def on_answer(self, message: Message) -> None:
-        """The leader has answered with its commit index."""
         read = self._asked.pop(message["question"], None)
         if read is None:
             return
@@ -110,7 +103,7 @@ class ReadBarrier:
             self._raft.wake()
 
     def after_tick(self) -> None:
-        """Continue the reads that need not wait any longer."""
+        """Release the reads that need not wait any longer."""
         if self._own or self._unanswered:
             self._answer()
         if self._waiting:
@@ -132,7 +125,7 @@ class ReadBarrier:
                 self._links.send(node, {"type": "read_index_answer", "question": question, "index": index})
         elif self._raft.leads:
             return
-        # A node that no longer leads does not answer the others; they will soon know its successor.
+        # A node that no longer leads does not respond to the others; they will soon know its successor.
         self._unanswered.clear()
         for read in self._own:
             _release(read)

@@ -25,11 +25,11 @@ from confman_tui.core.child_process.pipes import MessagePipe, receive
 MAX_HELD_BYTES = 4 * 1024 * 1024
 """For each direction of a connection. Beyond it the relay stops reading, so the sender has to wait."""
 _CHUNK_OVERHEAD = 128
-"""Bytes of memory that a held chunk needs besides its data."""
+"""Bytes of memory that a buffered chunk needs besides its data."""
 
 
 class Network(msgspec.Struct, frozen=True):
-    """The state of all links. The relay responds with ``true`` once it applies."""
+    """The state of all links. The relay responds with ``true`` once it has applied the state."""
 
     delay_s: dict[str, float]
     """The one-way delay of what each member sends, by member name."""
@@ -38,7 +38,6 @@ class Network(msgspec.Struct, frozen=True):
 
 
 def socket_name(caller: str, callee: str) -> str:
-    """The relay's socket for the connections that one member opens to another."""
     return f"{caller}-to-{callee}"
 
 
@@ -68,7 +67,6 @@ class _End(asyncio.Protocol):
         self.other.forward()
 
     def apply_network(self) -> None:
-        """Take over the present state of the link."""
         network, pair = self._relay.network, (self._member, self.other._member)
         self._delay_s, self._cut = network.delay_s[self._member], pair in network.cut or pair[::-1] in network.cut
         self.forward()
@@ -119,7 +117,7 @@ class _End(asyncio.Protocol):
             (self._transport.pause_reading if self._paused else self._transport.resume_reading)()
 
     def close(self) -> None:
-        """Close the connections with both members, and drop what is held."""
+        """Close the connections with both members, and drop the buffered data."""
         for end in (self, self.other):
             self._relay.ends.discard(end)
             end._held.clear()

@@ -1,7 +1,7 @@
-"""Removes the temporary folder of a demo cluster whose program was killed, as a small process that outlives it.
+"""A small process that outlives a killed program and removes its demo cluster's temporary folder.
 
-Its standard input ends with the program. What still uses the folder then is ended first: nodes that this program
-started elsewhere than on Linux, where the kernel ends them.
+Its standard input closes when the program ends. It first kills the nodes that still use the folder, which only Linux
+does by itself.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from pathlib import Path
 from confman_tui.core.child_process.inside import STDIN
 
 TRIES, EVERY_S = 200, 0.05
-"""How often to try, while a node still ends."""
+"""Removal is retried while a node is still exiting."""
 
 
 def main() -> None:
-    """Its argument, besides the program's process id, is the folder."""
+    """Wait for the program to end, then remove the folder. Arguments: the program's pid and the folder."""
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGTSTP):
         signal.signal(number, signal.SIG_IGN)
     while os.read(STDIN, 1):

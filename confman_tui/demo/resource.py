@@ -1,4 +1,4 @@
-"""A path of the HTTP interface: dispatches by method, checks the API key, and gives handlers a `Call`."""
+"""A path of the HTTP API: dispatches by method, checks the API key, and gives handlers an `AsgiRequest`."""
 
 from __future__ import annotations
 
@@ -12,7 +12,6 @@ from confman_tui.demo.answers import Answer, Listing
 from confman_tui.demo.raft_model import GapError
 
 BODY_LIMIT = 50 * 1024 * 1024
-"""Most bytes of a request's body; more gives 413."""
 
 KEYS: dict[str, tuple[str, bool]] = {
     "confman_dev_abc123": ("Development Admin", True),
@@ -22,7 +21,7 @@ KEYS: dict[str, tuple[str, bool]] = {
 
 
 class Call:
-    """One request on its way through a handler."""
+    """An HTTP request, as a handler sees it."""
 
     __slots__ = ("_receive", "_scope", "user")
 
@@ -54,7 +53,7 @@ class Call:
         return None
 
     async def body(self) -> bytes | None:
-        """The body, or None when it is larger than allowed."""
+        """Return the body, or None if it exceeds `MAX_BODY_BYTES`."""
         length = self.header(b"content-length")
         if length is not None and length.isdigit() and int(length) > BODY_LIMIT:
             return None

@@ -45,14 +45,13 @@ log = logging.getLogger(__name__)
 
 BACKLOG = 2048
 KEEP_ALIVE_S = 130
-"""Kestrel's."""
+"""The default of Kestrel, Confman's web server."""
 FOLDER_WAIT_S = 2.0
 """How long to wait for the folder's previous process to end."""
 
 
 class _Server(Server):
-    """Without uvicorn's signal handlers, which wait for connections: every write is stored before it is answered, so a
-    node can end at once."""
+    """A uvicorn server that exits at once instead of waiting for connections: every acknowledged write is stored."""
 
     @contextlib.contextmanager
     def capture_signals(self) -> Generator[None, None, None]:
@@ -63,7 +62,7 @@ class _Server(Server):
 
 
 def run(options: NodeOptions) -> int:
-    """Serve until SIGTERM; returns the exit code. The working directory is the node's folder."""
+    """Serve until SIGTERM, and return the exit code. The working directory must be the node's folder."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
     # It would warn on each tick while a snapshot can't be written, which `Snapshots` already logs.
     logging.getLogger("pysyncobj").setLevel(logging.ERROR)

@@ -29,16 +29,14 @@ log = logging.getLogger(__name__)
 
 SLICE_ROWS = 200
 SLICE_CHARACTERS = 512 * 1024
-"""Most rows and most bytes of values in a slice (its last row may exceed them), so that it takes a few milliseconds at
-most."""
+"""Max rows and bytes of values in a slice (its last row may exceed them), so that writing takes a few ms."""
 SLICE_PAUSE_S = 0.004
 PART_BYTES = 1024 * 1024
-"""A snapshot goes to another node in parts of this size."""
 RETRY_S = 10.0
 """Seconds until the next attempt after a failed snapshot; the journal just grows in the meantime."""
 
 Part = tuple[bytes, int, bool]
-"""Bytes of a snapshot file, their offset, and whether the file has ended (without further bytes)."""
+"""A part of a snapshot file: its bytes, their offset, and whether the file has ended (then without bytes)."""
 
 
 class _Writing(NamedTuple):
@@ -48,7 +46,7 @@ class _Writing(NamedTuple):
 
 
 class LastEntries(NamedTuple):
-    """The last two log entries in a snapshot."""
+    """The last two log entries that a snapshot includes."""
 
     previous: RaftEntry
     last: RaftEntry
@@ -72,13 +70,13 @@ class Snapshots:
         self._loaded: LastEntries | None = None
         """Set when the store already holds the file's state: the result of the next `deserialize`."""
         self.refused = ""
-        """Why the last snapshot from the leader could not be used; empty if it could. Until one can, the store lacks
-        entries that the log no longer has."""
+        """Why the leader's last snapshot was unusable; empty otherwise. While set, the store lacks compacted
+        entries."""
 
     # -- writing
 
     def checkSerializing(self) -> tuple[int, int | None]:
-        """The state of the writing; a result is returned only once."""
+        """Return the state of the snapshot being written; success or failure is reported only once."""
         state = self._state
         if state in (SERIALIZER_STATE.SUCCESS, SERIALIZER_STATE.FAILED):
             self._state = SERIALIZER_STATE.NOT_SERIALIZING
@@ -88,7 +86,7 @@ class Snapshots:
         return state, self._entry_id
 
     def serialize(self, data: tuple[Any, RaftEntry, RaftEntry, Any], id: int) -> None:
-        """Begin to write the present state; `data` has the last two log entries in it."""
+        """Start writing a snapshot; `data` contains its last two log entries."""
         loop = asyncio.get_running_loop()
         if loop.time() < self._retry_at:
             return
@@ -159,8 +157,10 @@ class Snapshots:
     # -- reading
 
     def load(self) -> LastEntries | None:
-        """Load the state from the file, if there is one, before PySyncObj asks for it; returns the last two log entries
-        in it. Raises DamagedError, and OSError if it can't be read; the store is then unchanged."""
+        """Load the snapshot into the store before PySyncObj starts, and return its last two log entries.
+
+        Returns None without a file. Raises DamagedError or OSError, and then leaves the store unchanged.
+        """
         if not self._file.exists() and not self._file.is_symlink():
             return None
         self._loaded = self._load(self._file)
@@ -179,10 +179,10 @@ class Snapshots:
             loaded = self._load(self._file)
         return None, loaded.last, loaded.previous, ()
 
-    # -- sending and taking
+    # -- sending and receiving
 
     def getTransmissionData(self, transmissionID: Hashable) -> Part | None:
-        """The next part for a node. PySyncObj uses only the last item."""
+        """Return the next part of the snapshot for a node. PySyncObj looks only at the part's last item."""
         file = self._outgoing.get(transmissionID)
         if file is None:
             if not self._file.exists():
@@ -195,13 +195,13 @@ class Snapshots:
         return data, offset, not data
 
     def cancelTransmisstion(self, id: Hashable) -> None:
-        """Start again from the beginning for this node. The name is PySyncObj's."""
+        """Make the next transfer to this node start from the beginning. The misspelling is PySyncObj's."""
         file = self._outgoing.pop(id, None)
         if file is not None:
             file.close()
 
     def setTransmissionData(self, data: Part | None) -> bool:
-        """Take a part from the leader; True once the snapshot is complete and in use."""
+        """Store a part from the leader. Return True once the snapshot is complete and in use."""
         if data is None:
             return False
         part, offset, ended = data
@@ -209,7 +209,7 @@ class Snapshots:
             self._drop_incoming()
             self._incoming = os.fdopen(disk.create(self._incoming_file), "wb")
         if self._incoming is None or self._incoming.tell() != offset:
-            # A part was lost with a link. Without an answer, the leader will start again.
+            # A part was lost with a link. Without a response, the leader will start again.
             self._drop_incoming()
             return False
         self._incoming.write(part)
@@ -222,7 +222,7 @@ class Snapshots:
         try:
             loaded = self._load(self._incoming_file)
         except DamagedError as error:
-            # Without an answer the leader sends it again.
+            # Without a response the leader sends it again.
             if not self.refused:
                 log.error("not ready, because the snapshot that the leader sent can't be taken: %s", error)
             self.refused = str(error)
@@ -241,7 +241,7 @@ class Snapshots:
 
 
 def slices(entries: list[tuple[tuple[str, str], Entry]]) -> Iterator[list[tuple[Any, ...]]]:
-    """The entries as rows, in the slices in which a snapshot's file has them."""
+    """Yield the entries as rows, grouped into the slices of a snapshot file."""
     rows: list[tuple[Any, ...]] = []
     characters = 0
     for place, entry in entries:

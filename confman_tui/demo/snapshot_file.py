@@ -19,25 +19,24 @@ from confman_tui.demo.journal_file import RaftEntry
 
 MAGIC = b"confman-demo-snapshot-2\n"
 _KIND = b"confman-demo-snapshot-"
-"""The beginning of the file in all versions."""
 _FRAME = struct.Struct("<II")
-"""Length of the slice that follows, and the checksum up to its end."""
+"""The length of the slice that follows, and the checksum up to the slice's end."""
 
 NamespaceRow = tuple[str, str | None, str, str]
 """Path, description, owner, time."""
 EntryRow = tuple[str, str, str, str, int, str, str]
-"""Namespace and key, then the fields of `store.Entry`."""
+"""Namespace and key, then the fields of `StoredEntry`."""
 
 
 class Head(msgspec.Struct, frozen=True, array_like=True, forbid_unknown_fields=True):
-    """The head of a snapshot."""
+    """The header of a snapshot file."""
 
     last: RaftEntry
     previous: RaftEntry
-    """The last two log entries in it."""
+    """The last two log entries that the snapshot includes."""
     namespaces: list[NamespaceRow]
     rows: Annotated[int, msgspec.Meta(ge=0)]
-    """Number of entries that follow."""
+    """The number of entries that follow."""
 
 
 _head = msgspec.msgpack.Decoder(Head).decode
@@ -54,7 +53,6 @@ class Writer:
         self._write(head)
 
     def rows(self, rows: Sequence[Any]) -> None:
-        """The next entries."""
         self._write(rows)
 
     def _write(self, data: Any) -> None:
@@ -66,7 +64,7 @@ class Writer:
 
 
 class Reader:
-    """Reads a snapshot once, from beginning to end. Raises DamagedError, and OSError when it can't be read."""
+    """Reads a snapshot once, from beginning to end. Raises DamagedError or OSError."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -95,7 +93,7 @@ class Reader:
             raise DamagedError(self._path, f"entry {index} can't be used: {error}", len(MAGIC)) from None
 
     def entries(self) -> Iterator[EntryRow]:
-        """All rows; closes the file."""
+        """Yield all rows, then close the file."""
         with self._file:
             missing = self.head.rows
             while missing:

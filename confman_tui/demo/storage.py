@@ -18,15 +18,14 @@ SNAPSHOT = "snapshot"
 
 
 class Storage(NamedTuple):
-    """A node's stored data; the store is in the snapshot's state."""
+    """A node's opened journal and snapshots."""
 
     journal: NodeJournal
     snapshots: Snapshots
 
 
 def open_storage(folder: Path, store: Store, *, fsync: bool) -> Storage:
-    """Load the snapshot into the store and open the journal. Raises DamagedError, and OSError when a file can't be
-    read or written."""
+    """Load the snapshot into the store and open the journal. Raises DamagedError or OSError."""
     snapshots = Snapshots(store, folder / SNAPSHOT, fsync=fsync)
     held = snapshots.load()
     journal_file = folder / JOURNAL

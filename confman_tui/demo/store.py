@@ -50,17 +50,17 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         super().__init__()
         self._namespaces: dict[str, Namespace] = {}
         self._entries: dict[tuple[str, str], Entry] = {}
-        """In the order the keys were created."""
+        """In the order in which the keys were created."""
         self._keys: dict[str, dict[str, None]] = {}
         """The keys of each namespace, so that listing or deleting one doesn't walk them all."""
         self.characters = 0
-        """Bytes of all values together: about the size of a snapshot."""
+        """The total length of all values: about the size of a snapshot in bytes."""
 
     # -- commands: applied on every node in the same order, so they must not depend on a clock or on chance
 
     @replicated  # type: ignore[untyped-decorator]
     def apply(self, name: str, *args: Any) -> bool:
-        """Apply one committed command. True if its target existed."""
+        """Apply one committed command. Return False if there was nothing to delete."""
         return self._COMMANDS[name](self, *args)
 
     def _put_namespace(self, path: str, description: str | None, owner: str, at: str) -> bool:
@@ -113,7 +113,7 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         return self._entries.get((namespace, key))
 
     def entries_of(self, namespace: str) -> list[tuple[str, Entry]]:
-        """The entries of one namespace; those written more than once come last, as in the recorded answers."""
+        """Return a namespace's entries, with overwritten keys last, as in Confman's recorded responses."""
         found = [(key, self._entries[namespace, key]) for key in self._keys.get(namespace, ())]
         found.sort(key=lambda pair: pair[1].version)
         return found
@@ -127,12 +127,11 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         return len(self._entries)
 
     def rows(self) -> tuple[list[tuple[Any, ...]], list[tuple[tuple[str, str], Entry]]]:
-        """The present state for a snapshot: each namespace as a row, and the entries, which are immutable."""
+        """Return the state for a snapshot: a row for each namespace, and the immutable entries."""
         return [(path, *namespace) for path, namespace in self._namespaces.items()], list(self._entries.items())
 
     def load(self, namespaces: Iterable[tuple[Any, ...]], entries: Iterable[tuple[Any, ...]]) -> None:
-        """Replace the whole state by these rows (path and fields; namespace, key and fields). If they raise, nothing is
-        replaced."""
+        """Replace the whole state with a snapshot's rows. If reading the rows raises, nothing is replaced."""
         loaded = {(namespace, key): Entry(*rest) for namespace, key, *rest in entries}
         self._namespaces = {path: Namespace(*rest) for path, *rest in namespaces}
         self._entries = loaded

@@ -15,26 +15,14 @@ from confman_tui.demo.processes import Node, Processes
 from confman_tui.faults.control import FaultRefusedError
 
 COMPACT_AFTER = 10_000
-"""Log entries after which a node writes a snapshot and starts a new log."""
 
 
 class DemoCluster(Processes):
-    """The demo cluster, with each node as a process on loopback. Implements `NodeControl`.
+    """A `DemoControl` whose nodes serve Confman's API on loopback. Raises UsageError for a wrong argument.
 
-    All methods are thread-safe. Nodes always end with this process, even after SIGKILL.
-
-    Args:
-        nodes: 1 to 9.
-        ports: one HTTP port for each node; "auto" takes free ones; None is 6100, 6200, 6300 and so on.
-        election_timeout_ms: shortest and longest time without a message from a leader before a node starts an election.
-        data_dir: folder for the data, which is reused if it exists; None uses a temporary folder, removed by `stop`.
-        compact_after: log entries after which a node writes a snapshot.
-        fsync: whether nodes wait until data is on the disk before it counts.
-        heartbeat_ms: time between a leader's heartbeats; None: see `NodeOptions`.
-        rtt_ms: round-trip time that is added between all nodes.
-
-    Raises:
-        UsageError: a wrong argument.
+    There are 1 to 9 ``nodes``, each with an HTTP port: "auto" picks free ``ports``, None picks 6100, 6200 and so on. An
+    existing ``data_dir`` is reused; None uses a temporary folder that `stop` removes. `NodeOptions` describes the other
+    arguments.
     """
 
     def __init__(
@@ -68,32 +56,27 @@ class DemoCluster(Processes):
     # -- faults of Raft links (NodeControl)
 
     def isolate(self, node: str) -> None:
-        """Cut the node's Raft links in both directions; its HTTP keeps working."""
         self._command(node, Isolate())
 
     def partition(self, node: str, peer: str) -> None:
-        """Cut the Raft link between the two nodes in both directions."""
         with self._lock:
             self._command(node, Partition(self._find(peer).name))
 
     def mute(self, node: str) -> None:
-        """Drop all Raft messages from the node; it still gets the others'."""
+        """Drop all Raft messages from the node, which still receives messages."""
         self._command(node, Impair(mute=True))
 
     def deafen(self, node: str) -> None:
-        """Drop all Raft messages to the node; the others still get its own."""
+        """Drop all Raft messages to the node, which still sends messages."""
         self._command(node, Impair(deaf=True))
 
     def slow(self, node: str, seconds: float) -> None:
-        """Delay all Raft messages from the node."""
         self._command(node, Impair(delay_s=seconds))
 
     def lose(self, node: str, share: float) -> None:
-        """Drop this share of the Raft messages to the node."""
         self._command(node, Impair(loss=share))
 
     def heal(self, node: str) -> None:
-        """Restore the node's Raft links; does nothing if they are fine."""
         self._command(node, Heal())
 
     def _command(self, node: str, command: NodeCommand) -> None:

@@ -1,8 +1,8 @@
 """Raft's rule that a leader steps down when it learns of a higher term (Raft, section 5.1).
 
-PySyncObj 0.3.17 ignores a leader's messages of an old term without an answer. A node whose term rose alone, because its
-request for votes was lost, would then never follow again: it ignores the leader, and the others, who hear that leader,
-refuse its pre-votes.
+PySyncObj 0.3.17 ignores a leader's messages of an old term without responding. A node whose term rose alone, because
+its request for votes was lost, would then never follow again: it ignores the leader, and the others, who hear that
+leader, refuse its pre-votes.
 """
 
 from __future__ import annotations
@@ -11,11 +11,9 @@ from confman_tui.demo.log_matching import Message
 
 
 def newer(term: int) -> Message:
-    """The answer to a leader whose term is over."""
     return {"type": "newer_term", "term": term}
 
 
 def hopeless_candidate(term: int) -> Message:
-    """What makes PySyncObj adopt a higher term, and step down if it leads: a request for votes with an empty log, which
-    no node votes for."""
+    """Return a vote request with an empty log: PySyncObj adopts its term and steps down, but grants no vote."""
     return {"type": "request_vote", "term": term, "last_log_term": -1, "last_log_index": 0}

@@ -13,12 +13,10 @@ from pathlib import Path
 from confman_tui.demo import disk
 
 _UPGRADED = ".upgraded"
-"""Ends the name of a new file until it replaces the old one."""
 
 
 def prepare(nodes: Sequence[Path]) -> None:
-    """Write the new files of these nodes' folders. Raises DamagedError, and OSError when they can't be read or written;
-    the folders are then as before."""
+    """Write the new files beside the old ones. Raises DamagedError or OSError, leaving the folders as before."""
     from confman_tui.demo import format_1  # slow to import, and hardly ever needed
 
     _drop(nodes)

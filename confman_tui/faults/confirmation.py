@@ -43,11 +43,7 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
 def schedule_commands(
     schedule: Schedule, means: FaultMeans, commands_of: Callable[[FaultStep, FaultKind], Sequence[str]]
 ) -> list[str]:
-    """List the faults and undos of a schedule by time.
-
-    Args:
-        commands_of: returns the lines for a step's fault or undo; none if its nodes are not known yet.
-    """
+    """List a schedule's faults and undos by time. ``commands_of`` returns no lines while the nodes are unknown."""
     actions: list[tuple[float, bool, FaultStep, FaultKind]] = []
     for at, step in enumerate(schedule):
         if step.kind is not None:

@@ -14,7 +14,7 @@ from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, LINKS, ONE_WAY,
 from confman_tui.systems.vitals import HealthLimits
 
 BY_OTHERS = "someone else"
-"""`Fault.by` of an early return: a supervisor such as systemd, or an operator."""
+"""`Fault.by` of an undo by a supervisor such as systemd, or by an operator."""
 _RETURN_DISTURBS_S = 5.0
 """For this long, a node that came back may start an election with its higher term."""
 _DOWN_AFTER_S = 2.0
@@ -22,7 +22,7 @@ _DEAF = (FaultKind.ISOLATE, FaultKind.DEAFEN)
 
 
 class FaultLog:
-    """Implements `InjectedFaults`. Changed on the session's loop; other threads may read it."""
+    """Tracks all injected faults (see `InjectedFaults`). Changed on the session's loop; any thread may read it."""
 
     def __init__(
         self,
@@ -32,14 +32,11 @@ class FaultLog:
         links_in_process: bool = True,
         health: HealthTracker | None = None,
     ) -> None:
-        """``links_in_process``: whether link faults end with a node's process, as on the demo cluster. ``health``
-        has the evidence about the members; without it there is only the view."""
+        """``links_in_process``: whether link faults end with a node's process, as on the demo cluster."""
         self.health = health or HealthTracker(HealthLimits())
         self.health.cut_links = lambda: [(one.node, one.fault.peer) for one in self.open() if one.fault.peer]
         self.view = view
-        """The latest view."""
         self.cycles: list[FaultCycle] = []
-        """In the order of their requests."""
         self.requests: list[Fault] = []
         """Every fault and undo that was requested."""
         self._limits = limits or Limits()
@@ -47,7 +44,6 @@ class FaultLog:
         self._watched: list[FaultCycle] = []
         self._changes: deque[tuple[FaultCycle, Change]] = deque()
         self._commit_index = 0
-        """The leader's latest."""
         self._applied_index: dict[str, int] = {}
         self._blamed: set[FaultCycle] = set()
 
@@ -68,7 +64,7 @@ class FaultLog:
             self._watched = [*(one for one in self._watched if one.open or one.node != node), self.cycles[-1]]
 
     def polled(self, poll: Poll) -> None:
-        """Note how far the node's log is, on systems that report it."""
+        """Record the node's applied index and the leader's commit index, on systems that report them."""
         if (vitals := poll.vitals) is None:
             return
         if vitals.applied_index is not None:
@@ -92,24 +88,23 @@ class FaultLog:
         self._watched = [cycle for cycle in self._watched if cycle.watched(view.at)]
 
     def take_changes(self) -> Iterator[tuple[FaultCycle, Change]]:
-        """The changes that were not taken yet, in order."""
+        """Yield and remove the queued changes, in order."""
         while self._changes:
             yield self._changes.popleft()
 
     def open(self, node: str | None = None) -> list[FaultCycle]:
-        """The faults from which this node, or any, has not recovered."""
         return [cycle for cycle in self._watched if cycle.open and node in (None, cycle.node)]
 
     def standing(self, node: str | None = None) -> list[FaultCycle]:
-        """The faults on this node, or any, that still have to be undone."""
         return [cycle for cycle in self.open(node) if cycle.standing]
 
     def unconfirmed(self) -> list[FaultCycle]:
-        """The kills and stops whose command succeeded without a visible effect so far: the process may yet end."""
+        """Return the kills and stops whose command succeeded without a visible effect yet: the process may still
+        end."""
         return [cycle for cycle in self._watched if cycle.problem and cycle.watched(self.view.at)]
 
     def down(self) -> list[str]:
-        """The nodes that are down without an open fault of ours. One late poll is not enough for that."""
+        """Return the nodes that are down without an injected fault. One late poll is not enough."""
         view = self.view
         return [
             node.node
@@ -119,12 +114,12 @@ class FaultLog:
         ]
 
     def member_name(self, node: str) -> str:
-        """A node's name in the cluster's member list; empty if it is not in there."""
+        """Return the node's name in the cluster's member list; empty if it is not listed."""
         member = self.view.membership.member(node)
         return member.name if member and self.view.membership.reported and member.name != member.raft_id else ""
 
     def observed(self) -> list[Fault]:
-        """The faults that took effect, at their observed times, and what ended them; in order."""
+        """Return the faults that took effect, at their observed times, and their undos, in order."""
         found: list[Fault] = []
         for cycle in self.cycles:
             if cycle.effect_at is not None:
@@ -135,11 +130,9 @@ class FaultLog:
 
     @property
     def isolated(self) -> frozenset[str]:
-        """See `InjectedFaults`."""
         return frozenset(cycle.node for cycle in self.standing() if cycle.fault.kind in _DEAF)
 
     def blame(self, old_leader: str, lost: float) -> Fault | None:
-        """See `InjectedFaults`."""
         active = [cycle for cycle in self.cycles if _in_effect(cycle, lost)]
         suspects = [cycle for cycle in active if old_leader in cycle.fault.nodes and cycle not in self._blamed]
         away = [cycle for cycle in active if cycle.fault.kind in AWAY]
@@ -152,7 +145,6 @@ class FaultLog:
         return suspects[-1].fault
 
     def suspect(self, lost: float) -> str:
-        """See `InjectedFaults`."""
         for cycle in reversed(self.cycles):
             kind, ended = cycle.fault.kind, cycle.ended_at
             if not cycle.problem and ended is not None and 0.0 <= lost - ended < _RETURN_DISTURBS_S:
@@ -163,13 +155,13 @@ class FaultLog:
 
 
 def early_return(cycle: FaultCycle) -> Fault | None:
-    """The restart or resume by someone else that ended a fault."""
+    """Return the restart or resume by someone else that ended a fault, if any."""
     at = cycle.returned_early_at
     return None if at is None else Fault(UNDONE_BY[cycle.fault.kind], cycle.node, at, BY_OTHERS)
 
 
 def _in_effect(cycle: FaultCycle, at: float) -> bool:
-    """Whether the fault can have cost a leader its leadership at this time."""
+    """Return whether the fault can have deposed a leader at this time."""
     fault, command = cycle.fault, cycle.fault.command
     if cycle.problem or (command is not None and command.failed):
         return False

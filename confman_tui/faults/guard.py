@@ -1,8 +1,7 @@
-"""The guard: a small process that undoes lasting faults when this program has ended, even by SIGKILL, and that runs the
-user's commands for faults.
+"""Talks to the guard, a process that runs fault commands and undoes faults when we exit, even by SIGKILL.
 
-What would last is noted there before it is done. When the guard's standard input ends, the program is gone or about to
-go: the guard undoes what still stands, and ends. `confman_tui.faults.guard_process` is the process.
+A lasting fault is registered with the guard before it is injected. When its standard input ends, the guard undoes the
+remaining faults and exits.
 """
 
 from __future__ import annotations
@@ -30,58 +29,55 @@ ENDS_WITHIN_S = 30.0
 
 
 class Begin(msgspec.Struct, frozen=True, tag=True):
-    """The first message."""
+    """The first message to the guard."""
 
     environment: dict[str, str]
-    """Of the commands, each byte as one character."""
+    """The commands' environment, each byte as one character."""
 
 
 class Undo(msgspec.Struct, frozen=True):
-    """Ends a lasting fault: a command, or SIGCONT to a process."""
+    """How to end a lasting fault: a command's argv, or SIGCONT to a process."""
 
     words: tuple[str, ...] = ()
     pid: int = 0
     created: float = 0.0
-    """psutil's creation time; with the pid it names a process for good."""
+    """psutil's creation time, which guards against pid reuse."""
 
 
 class Task(msgspec.Struct, frozen=True, tag=True):
-    """What the guard takes note of, and the command that it runs. Tasks for one node are done in their order."""
+    """A command for the guard to run, or a fault for it to register. Tasks for one node run in order."""
 
     node: str
     words: tuple[str, ...] = ()
-    """The command; empty: there is only something to note."""
+    """The command's argv; empty if the task only registers or clears a fault."""
     log: str = ""
-    """A file for the output of a command that may go on for as long as the node that it starts; empty: it is ended if
-    it takes too long."""
+    """The output file of a command that may run as long as the node it starts; empty: the command has a timeout."""
     lasting: FaultKind | None = None
     """The fault that must be undone at the end from now on."""
     undo: Undo = Undo()
-    """What undoes it."""
     ends: FaultKind | None = None
     """The lasting fault that is over once this has succeeded."""
     number: int = 0
-    """Its own, for the answer."""
+    """Identifies the task in `Done`."""
 
 
 class Done(msgspec.Struct, frozen=True, tag=True):
-    """The answer to a task."""
+    """The guard's response to a task."""
 
     number: int
     problem: str
-    """What went wrong, to stand behind "the command"; empty if nothing did."""
+    """The failure, as text that follows "the command"; empty on success."""
 
 
 class StillStands(msgspec.Struct, frozen=True, tag=True):
-    """At the end, a fault could not be undone."""
+    """The guard's report that it could not undo the fault of ``task`` at exit."""
 
     task: Task
-    """The one that caused it."""
     problem: str
 
     @property
     def sentence(self) -> str:
-        """For the user, with the command that ends it."""
+        """The warning for the user, with the command that ends the fault."""
         state = "paused" if self.task.lasting is FaultKind.PAUSE else "isolated"
         way = f". Run it yourself: {shlex.join(hidden_secrets(self.task.undo.words))}" if self.task.undo.words else ""
         return f"{self.task.node} may still be {state}: the command that ends that {self.problem}{way}"
@@ -93,21 +89,20 @@ def _environment() -> Iterator[tuple[str, str]]:
 
 
 class Guard:
-    """The program's side: starts the process when it is needed. Thread-safe."""
+    """Starts the guard process on demand and sends it tasks. Thread-safe."""
 
     def __init__(self) -> None:
         self._process: ChildProcess | None = None
         self._listener = threading.Thread()
         self._tasks: dict[int, tuple[Task, Future[str]]] = {}
         self._standing: dict[tuple[str, FaultKind], Task] = {}
-        """Lasting faults, for the next guard if this one is killed."""
+        """For the next guard, if this one is killed."""
         self._left: list[StillStands] = []
         self._last = 0
         self._lock = threading.RLock()
 
     @property
     def pid(self) -> int | None:
-        """Of the process, None while there is none."""
         return None if self._process is None else self._process.pid
 
     def start(self) -> None:
@@ -132,8 +127,7 @@ class Guard:
                 self.do(Task(task.node, lasting=task.lasting, undo=task.undo))
 
     def do(self, task: Task) -> Future[str]:
-        """Let the guard do a task. The future gets what went wrong, as in `Done`; raises FaultRefusedError if there is
-        no guard."""
+        """Send a task to the guard; the future gets `Done.problem`. Raises FaultRefusedError without a guard."""
         with self._lock:
             self.start()
             assert self._process is not None
@@ -150,7 +144,7 @@ class Guard:
             return answer
 
     def close(self) -> tuple[StillStands, ...]:
-        """End it and wait until it has undone what stands. Returns what it could not undo."""
+        """End the guard, wait until it has undone the remaining faults, and return the failures."""
         with self._lock:
             if self._standing:
                 with suppress(FaultRefusedError):

@@ -1,7 +1,6 @@
-"""The guard's process: see `confman_tui.faults.guard`.
+"""The guard process, which runs fault commands on one thread per node; see `confman_tui.faults.guard`.
 
-Unlike other children, it must not be ended together with the program, and signals from a terminal or a user don't end
-it. It works on one thread for each node.
+Unlike other children it must outlive the program, so it ignores signals from a terminal or a user.
 """
 
 from __future__ import annotations
@@ -27,14 +26,10 @@ from confman_tui.faults.guard import Begin, Done, StillStands, Task, Undo
 from confman_tui.settings.fault_kinds import FaultKind
 
 LIMIT_S = 30.0
-"""A command that takes longer has hung, and is ended."""
 LAST_LIMIT_S = 5.0
-"""The same once the program has ended."""
 LAST_TRIES = 3
-"""How often the undoing of a fault is tried then."""
 _CREATED_WITHIN_S = 2.0
-"""Tolerance of a process's creation time, in seconds: two processes may compute different ones if the clock was changed
-in between. (SIGCONT to a process that is not paused does nothing.)"""
+"""Two processes may compute different creation times if the clock was changed. A stray SIGCONT is harmless."""
 _SHOWN = 200
 
 
@@ -47,17 +42,17 @@ class _Node:
 
 
 class GuardProcess:
-    """Does the program's tasks until its messages end."""
+    """Runs the program's tasks until its messages end."""
 
     def __init__(self, terminal: int) -> None:
-        """``terminal``: descriptor for what the user must know if the program is gone."""
+        """``terminal`` is the file descriptor for warnings once the program is gone."""
         self._terminal = terminal
         self._nodes: defaultdict[str, _Node] = defaultdict(_Node)
         self._ending = threading.Event()
         self._sending = threading.Lock()
 
     def live(self) -> None:
-        """Do all tasks, and undo what stands then."""
+        """Run tasks until standard input ends, then undo the remaining faults."""
         for message in incoming(STDIN, Begin | Task):
             if isinstance(message, Task):
                 node = self._nodes[message.node]
@@ -73,7 +68,7 @@ class GuardProcess:
             node.turns.shutdown()
 
     def _report(self, message: Done | StillStands) -> bool:
-        """Tell the program; False if it is gone."""
+        """Send a message to the program; return False if it is gone."""
         with self._sending, suppress(OSError):
             send(STDOUT, message)
             return True
@@ -146,7 +141,7 @@ def _private(path: str, flags: int) -> int:
 
 
 def _last_line(output: IO[bytes]) -> str:
-    """The last line that a command has printed, behind a colon; empty without one."""
+    """Return a colon and the last line that a command printed; empty if there is none."""
     end = output.seek(0, os.SEEK_END)
     output.seek(max(0, end - 4096))
     lines = output.read().decode("utf-8", "replace").split("\n")

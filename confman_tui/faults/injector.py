@@ -63,15 +63,7 @@ class FaultInjector:
         ended: Callable[[], Sequence[str]] = tuple,
         clock: Clock = now,
     ) -> None:
-        """
-        Args:
-            log: the faults so far, and the latest view of the cluster.
-            control: applies the faults.
-            means: says which faults are possible.
-            ended: the nodes whose process has ended, as far as ``control`` knows. They can be restarted whatever the
-                cause was.
-            clock: stamps the faults.
-        """
+        """``ended`` returns the nodes whose process has exited. They can be restarted whatever the cause was."""
         self.log = log
         self.means = means
         self._control = control
@@ -80,15 +72,13 @@ class FaultInjector:
         self._lock = RLock()
 
     def name(self, node: str) -> str:
-        """A node's short name."""
         return short_names(self.log.view.membership.endpoints)[node]
 
     def standing(self) -> tuple[Fault, ...]:
-        """The faults that were not undone yet."""
         return tuple(cycle.fault for cycle in self.log.standing())
 
     def preview(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
-        """What a fault would do; raises FaultRefusedError if it is impossible or not allowed."""
+        """Return what a fault would do; raises FaultRefusedError if it is impossible or not allowed."""
         with self._lock:
             node, peer = self._ends(kind, node, peer)
             self._check(kind, node, peer)
@@ -110,7 +100,7 @@ class FaultInjector:
             return FaultPlan(node, kind, target, asks, " ".join(warnings), by_command, bool(risk), lines)
 
     def quorum_risk(self, kind: FaultKind, node: str, peer: str = "") -> str:
-        """See `faults.quorum`. A partition is safe if the cluster can do without one of its ends."""
+        """Return why the fault may leave no quorum; empty if safe. A partition is safe if one end can be spared."""
         if kind is not FaultKind.PARTITION:
             return quorum_risk(self.log, kind, node)
         risks = [quorum_risk(self.log, FaultKind.ISOLATE, end) for end in self._ends(kind, node, peer) if end]
@@ -138,8 +128,10 @@ class FaultInjector:
         return f"{kind} {self.name(node)}" + f" ({process})" * bool(process)
 
     def check_commands(self, kind: FaultKind, node: str, peer: str = "") -> None:
-        """Raise FaultRefusedError if the command for this fault or its undo can't be spelled out, or could hit another
-        node: discovered members may share a host, and etcd's may share a name."""
+        """Raise FaultRefusedError if the command for this fault or its undo is incomplete or could hit another node.
+
+        Discovered members may share a host, and etcd's may share a name.
+        """
         peer = self._ends(kind, node, peer)[1]
         for action in (kind, UNDONE_BY[kind]):
             if action not in self.means.commands:
@@ -170,13 +162,9 @@ class FaultInjector:
         keep_quorum: bool = True,
         peer: str = "",
     ) -> Fault:
-        """Request a fault or an undo; raises FaultRefusedError if it is impossible or not allowed.
+        """Inject a fault or an undo. Pass ``keep_quorum=False`` only if the user has asked to lose the quorum.
 
-        Args:
-            by: who asked for it.
-            amount: see `Fault.amount`; None: the default of that kind.
-            peer: the other end of a partition.
-            keep_quorum: False only if the user has asked for the loss of the quorum.
+        For ``by``, ``amount`` (None: the kind's default) and ``peer``, see `Fault`.
         """
         with self._lock:
             node, peer = self._ends(kind, node, peer)
@@ -200,8 +188,7 @@ class FaultInjector:
                 cycle.undo = self._apply(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by, None)
 
     def revive(self, by: str = "you") -> tuple[tuple[Fault, ...], tuple[str, ...]]:
-        """Undo every fault, and restart nodes that exited by themselves. Returns what was requested and, in sentences,
-        what failed."""
+        """Undo every fault and restart nodes that exited by themselves; return the requests and error messages."""
         done: list[Fault] = []
         failed: list[str] = []
         ended = self._ended()
@@ -225,7 +212,7 @@ class FaultInjector:
         return tuple(done)
 
     def remedy(self, cycle: FaultCycle) -> str:
-        """How the user brings back a node that this fault left down; empty on the demo cluster."""
+        """Return how the user can bring back a node that this fault left down; empty on the demo cluster."""
         undo = UNDONE_BY[cycle.fault.kind]
         if undo in self.means.commands:
             with suppress(FaultRefusedError):

@@ -1,4 +1,4 @@
-"""The life cycle of one fault, whether a key, a schedule or a drill asked for it. No I/O: views carry the time.
+"""The life cycle of one fault, whether from a key, a schedule or a drill. No I/O: views carry the time.
 
 requested -> command finished -> effect observed -> undo requested -> recovery observed
 
@@ -19,9 +19,9 @@ from confman_tui.settings.fault_kinds import ENDS_PROCESS, LINKS, FaultKind
 EFFECT_WITHIN_S = 5.0
 """How long after its command has finished a fault may take to show."""
 SHUTDOWN_WITHIN_S = 20.0
-"""The same for a graceful stop: servers drain their connections first."""
+"""Replaces `EFFECT_WITHIN_S` for a graceful stop: servers drain their connections first."""
 _AFTER_FAILURE_S = 2.0
-"""The same after a failed command, which may have cut its own connection by doing its job."""
+"""Replaces `EFFECT_WITHIN_S` after a failed command, which may have cut its own connection by doing its job."""
 _LATE_EFFECT_S = 60.0
 """A process that ends this long after a successful kill or stop command was still ended by us."""
 _SILENT_S = 1.0
@@ -44,12 +44,12 @@ class Change(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """Time limits in seconds."""
+    """The time limits for a fault's effect and recovery."""
 
     recovery_s: float = 30.0
     """``--wait``: for a node to catch up, and then again to regain its vote."""
     election_timeout_s: float = 3.0
-    """The system's longest. A cut link shows only after it."""
+    """The system's longest election timeout. A cut link shows only after this time."""
 
 
 @dataclass(slots=True, eq=False)
@@ -57,7 +57,6 @@ class FaultCycle:
     """One fault on one node. Times are on the program's clock; None: not yet."""
 
     fault: Fault
-    """The request."""
     limits: Limits = Limits()
     was_leader: bool = False
     was_voter: bool = True
@@ -86,7 +85,7 @@ class FaultCycle:
     behind: str = ""
     """Why it has not recovered yet, such as ``not ready``."""
     overdue: str = ""
-    """The same, once the time limit has passed."""
+    """Why it has not recovered, once the time limit has passed."""
     blocked: bool = False
     """Whether another of our faults prevents the recovery."""
     in_verdict: bool = False
@@ -103,7 +102,6 @@ class FaultCycle:
 
     @property
     def node(self) -> str:
-        """The node's base URL."""
         return self.fault.node
 
     @property
@@ -176,7 +174,7 @@ class FaultCycle:
             yield from self._observe_recovery(view, self.ended_at, lagging)
 
     def watched(self, now: float) -> bool:
-        """Whether further views can change anything."""
+        """Return whether further views can change anything."""
         late = self.fault.kind in ENDS_PROCESS and now - self.fault.at < _LATE_EFFECT_S
         succeeded = self.fault.command is not None and not self.fault.command.problem
         return self.open or (bool(self.problem) and late and succeeded)
@@ -202,7 +200,6 @@ class FaultCycle:
             yield self._no_effect()
 
     def _effect_in(self, view: ClusterView) -> float | None:
-        """Since when the view shows the fault."""
         node = view.node(self.node)
         since = node.since or view.at
         replaced = self.was_leader and view.leader not in (None, self.node)
@@ -221,7 +218,7 @@ class FaultCycle:
         return Change.NO_EFFECT
 
     def _runs_again(self, view: ClusterView) -> bool:
-        """Whether a node that was killed, stopped or paused responded to a poll sent after that."""
+        """Return whether a killed, stopped or paused node has responded to a later poll."""
         if self.fault.kind in LINKS or self.finished_at is None or self.effect_at is None or self._down_at is not None:
             return False
         margin_s = 0.0 if self.confirmed_by == "polls" else _SILENT_S

@@ -18,7 +18,7 @@ _FORWARDERS = frozenset(
 
 
 def _addresses(node: str) -> frozenset[str]:
-    """The addresses of a node's host; empty if it does not resolve."""
+    """Resolve the node's host; empty if that fails."""
     try:
         found = socket.getaddrinfo(host_of(node), port_of(node), type=socket.SOCK_STREAM)
     except OSError:
@@ -27,8 +27,7 @@ def _addresses(node: str) -> frozenset[str]:
 
 
 def local_nodes(nodes: Iterable[str]) -> tuple[str, ...]:
-    """The nodes whose address is loopback or one of this machine's interfaces. Blocks on DNS lookups, so not for an
-    event loop's thread."""
+    """Return the nodes at a loopback or local address. Blocks on DNS lookups, so not for an event loop."""
     own = {
         address.address.partition("%")[0]
         for addresses in psutil.net_if_addrs().values()
@@ -39,10 +38,7 @@ def local_nodes(nodes: Iterable[str]) -> tuple[str, ...]:
 
 
 def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
-    """The process that listens at each of these nodes' addresses; nodes without a visible one are left out.
-
-    Walks all sockets and processes, which takes up to some hundred ms, so call it rarely and in a thread.
-    """
+    """Return the visible process listening at each node's address. Takes up to some 100 ms: call in a thread."""
     try:
         sockets = listening()
     except (psutil.Error, OSError):

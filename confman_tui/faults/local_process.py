@@ -30,13 +30,12 @@ _HIDDEN = "…"
 
 
 def shown_command(arguments: Sequence[str]) -> str:
-    """A command line as one short line, with `hidden_secrets`."""
+    """Return a command line as one short line, with secrets redacted."""
     return plain(" ".join(hidden_secrets(arguments)), _SHOWN)
 
 
 def hidden_secrets(arguments: Sequence[str]) -> list[str]:
-    """A command line with possible secrets hidden: values of options and settings with such names, users in URLs, and
-    Confman's API keys."""
+    """Hide the values of secret-looking options and settings, users in URLs, and Confman's API keys."""
     shown: list[str] = []
     hide_next = False
     for argument in arguments:
@@ -57,14 +56,14 @@ class Listener:
 
     pid: int
     created: float
-    """psutil's creation time; with the pid it names a process for good."""
+    """psutil's creation time, which guards against pid reuse."""
     command: str
-    """For display; see `shown_command`."""
+    """Shortened and redacted, for display."""
     arguments: tuple[str, ...] = ()
-    """The whole command line, with `hidden_secrets`."""
+    """The whole command line, redacted."""
 
     def send(self, number: signal.Signals) -> bool:
-        """Sends a signal if this same process still runs; False if it is gone."""
+        """Send a signal if this same process still runs; return False if it is gone."""
         try:
             with ExitStack() as opened:
                 send = partial(os.kill, self.pid)
@@ -83,7 +82,6 @@ class Listener:
         return True
 
     def alive(self) -> bool:
-        """Whether this same process still runs."""
         with suppress(psutil.Error):
             process = psutil.Process(self.pid)
             return abs(process.create_time() - self.created) < 0.02 and process.status() != psutil.STATUS_ZOMBIE
@@ -96,8 +94,7 @@ def _addresses(node: str) -> frozenset[str]:
 
 
 def listening() -> list[tuple[str, int, int | None]]:
-    """(address, port, pid) of every listening TCP socket; pid is None if the system does not show it, for instance for
-    another user's process. Walks all sockets and processes, which takes up to some hundred ms."""
+    """Return (address, port, pid) of each listening TCP socket; pid is None if hidden. Takes up to some 100 ms."""
     found: list[tuple[str, int, int | None]] = []
     try:
         for one in psutil.net_connections(kind="tcp"):
@@ -117,7 +114,7 @@ def listening() -> list[tuple[str, int, int | None]]:
 
 
 def _listening(port: int) -> list[tuple[str, int | None]]:
-    """(address, pid) of every socket that listens on this port. Raises FaultRefusedError."""
+    """Return (address, pid) of every socket that listens on this port. Raises FaultRefusedError."""
     try:
         return [(address, pid) for address, at, pid in listening() if at == port]
     except OSError as error:
@@ -127,11 +124,9 @@ def _listening(port: int) -> list[tuple[str, int | None]]:
 
 
 def find_listener(node: str) -> Listener:
-    """The one process of this user that listens on the node's port.
+    """Return the one process of this user that listens on the node's loopback port.
 
-    Raises:
-        FaultRefusedError: the node is not on loopback, or its port has no listener, several, another user's, this
-            program itself, or a process that started this program.
+    Raises FaultRefusedError if there is not exactly one, or if it is this program or one of its ancestors.
     """
     port = port_of(node)
     if not is_loopback(node):
@@ -158,7 +153,7 @@ def find_listener(node: str) -> Listener:
 
 
 def _relatives_listening(pid: int | None, port: int) -> set[int | None]:
-    """Parents and children that share the listening socket, of which the table of sockets names only one."""
+    """Return the parents and children that share the socket: the socket table names only one process."""
     found: set[int | None] = set()
     with suppress(psutil.Error):
         process = psutil.Process(pid)
@@ -194,12 +189,11 @@ def _checked(pid: int, port: int) -> Listener:
 
 
 def plain_ip(address: str) -> str:
-    """An IPv4 address without the prefix that an IPv6 socket gives it."""
+    """Strip the prefix that an IPv6 socket gives an IPv4 address."""
     return address.removeprefix("::ffff:")
 
 
 def accepts(node: str) -> bool:
-    """Whether any process, of any user, accepts connections at the node's address."""
     try:
         with socket.create_connection((host_of(node), port_of(node)), timeout=0.5):
             return True

@@ -1,4 +1,4 @@
-"""How a node returned after a fault, and what that cost; measured by `confman_tui.faults.return_meter`."""
+"""The measurements of a node's recovery from a fault."""
 
 from __future__ import annotations
 
@@ -9,41 +9,39 @@ from confman_tui.settings.fault_kinds import FaultKind
 
 @dataclass(frozen=True, slots=True)
 class NodeReturn:
-    """The return of a node to the cluster. Steps are in seconds from ``at``; None: not seen."""
+    """One node's recovery, and its impact on the cluster. Steps are in seconds from ``at``; None: not seen."""
 
     node: str
-    """Base URL."""
     at: float
     """When it was resumed, healed or started again."""
     fault: FaultKind | None
-    """The fault that it returns from; None: its process had ended by itself."""
+    """The fault that it recovers from; None: its process had ended by itself."""
     by: str
     """Who brought it back; see `Fault.by`."""
     away_s: float | None = None
     """How long the fault had lasted."""
     answers_s: float | None = None
-    """Until it answered as a Confman node."""
+    """Until it gave a valid response."""
     follows_s: float | None = None
     """Until it was ready, followed the leader and was in the leader's term."""
     caught_up_s: float | None = None
     """Until it followed and a read on it returned the newest value acknowledged before the read was sent."""
     uncertainty_s: float = 0.0
-    """Each step may have happened this much earlier: the longest time between two looks at the node."""
+    """Each step may have happened this much earlier: the longest time between two observations of the node."""
     dip_s: float | None = None
-    """How long writes were acknowledged more slowly than before (see `confman_tui.faults.throughput_dip`); 0: never.
-    None: the load was not steady before, or changed."""
+    """How long write throughput was lower than before; 0: never. None: the load was not steady."""
     dip_share: float | None = None
     """The rate of acknowledged writes in that time, as a share of the rate before; None if there was no dip."""
     writes_missed: float | None = None
     """Writes missing in that time compared with the rate before; None if there was no dip."""
     writes_failed: int = 0
-    """Writes sent from ``at`` until all of this was over that were refused or not answered."""
+    """Writes sent during the recovery that failed or timed out."""
     election_s: float | None = None
-    """Until the leader was lost without another injected fault: the return caused an election or a stall."""
+    """Until the leader was lost without another injected fault: the recovery caused an election or a stall."""
     new_leader: str | None = None
     """The leader after that, if known."""
     over: bool = False
-    """Whether the costs are final. (The steps always are.)"""
+    """Whether the impact is final. (The steps always are.)"""
 
     @property
     def total_s(self) -> float | None:
@@ -52,5 +50,5 @@ class NodeReturn:
 
     @property
     def cost(self) -> bool:
-        """Whether the return cost the rest of the cluster anything."""
+        """Whether the recovery caused a throughput dip, failed writes or an election."""
         return bool(self.dip_s or self.writes_failed or self.election_s is not None)

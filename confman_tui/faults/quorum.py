@@ -17,8 +17,7 @@ from confman_tui.settings.fault_kinds import AWAY, DONE, WORSE_LINKS, FaultKind
 
 
 def unavailable(log: FaultLog) -> dict[str, str]:
-    """The endpoints that a quorum can't rely on, with their states. A fault counts from its request until the recovery
-    is observed."""
+    """Return the states of the endpoints that a quorum can't rely on. A fault counts from request to recovery."""
     view = log.view
     found = {
         node.node: why
@@ -35,8 +34,7 @@ def unavailable(log: FaultLog) -> dict[str, str]:
 
 
 def why_never_safe(membership: Membership, what: str) -> str:
-    """Why no voter may be taken away even while all are up; empty if one may. ``what`` needs that, such as ``a
-    drill``."""
+    """Return why even a healthy cluster can't spare a voter for ``what`` (``a drill``); empty if it can."""
     voters, learners = len(membership.voters), len(membership.members) - len(membership.voters)
     if voters - 1 < membership.quorum:
         besides = f" and {learners} without a vote" * bool(learners)
@@ -53,7 +51,7 @@ def why_never_safe(membership: Membership, what: str) -> str:
 
 
 def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
-    """Why this fault may leave no quorum, as a clause; empty if it is safe."""
+    """Return why this fault may leave no quorum, as a clause; empty if it is safe."""
     already_away = any(cycle.fault.kind in AWAY for cycle in log.standing(node))
     membership = log.view.membership
     if kind not in (*AWAY, *WORSE_LINKS) or already_away or not membership.votes([node]):

@@ -16,7 +16,7 @@ NOT_BACK = "node did not come back"
 NOT_INJECTED = "fault not injected"
 NO_LEADER = "no leader after the fault"
 Remedy = Callable[[FaultCycle], str]
-"""Says how to bring back the node of a fault; see `FaultInjector.remedy`."""
+"""Returns how to bring back the node of a fault; see `FaultInjector.remedy`."""
 
 
 def faults_finding(
@@ -27,14 +27,10 @@ def faults_finding(
     ended: float = inf,
     down: Sequence[str] = (),
 ) -> Finding | None:
-    """Whether every fault happened and every node came back; None for a run without faults.
+    """Check that every fault took effect and every node recovered; None for a run without faults.
 
-    Args:
-        cycles: the run's faults.
-        skipped: a sentence for each fault that was due and never requested.
-        elections: the run's elections.
-        ended: when its load ended.
-        down: see `FaultLog.down`.
+    ``skipped`` has a sentence for each fault that was due and never requested. ``ended`` is when the load ended, and
+    ``down`` comes from `FaultLog.down`.
     """
     if not cycles and not skipped:
         return None
@@ -79,7 +75,6 @@ def _warnings(cycles: Sequence[FaultCycle], elections: Sequence[Election]) -> It
 
 
 def failed_to_return(cycle: FaultCycle) -> bool:
-    """Whether the node was meant to come back and did not."""
     return cycle.open and bool(cycle.overdue or cycle.undo_problem)
 
 
@@ -90,13 +85,12 @@ def leaderless_text(cycle: FaultCycle) -> str:
 
 
 def no_return_text(cycle: FaultCycle) -> str:
-    """``did not come back: still down after 30 s``."""
     failure = f"{cycle.undo.kind} failed: {cycle.undo_problem}" if cycle.undo and cycle.undo_problem else ""
     return f"did not come back: {', '.join(filter(None, (cycle.overdue, failure)))}"
 
 
 def left_down_text(cycle: FaultCycle, remedy: Remedy) -> str:
-    """Names a node that has not recovered, with the command that brings it back."""
+    """Describe a node that has not recovered, with the command that brings it back."""
     if failed_to_return(cycle):
         state = no_return_text(cycle)
     elif cycle.pending:
@@ -115,20 +109,18 @@ def _relapse_text(cycle: FaultCycle, remedy: Remedy) -> str:
 
 
 def no_effect_text(cycle: FaultCycle) -> str:
-    """Says why a fault counts as not injected."""
     why = cycle.problem or "the run ended before any effect was seen"
     return f"{cycle.node} was not {DONE[cycle.fault.kind]}: {why}"
 
 
 def early_return_text(cycle: FaultCycle) -> str:
-    """Says that someone else ended a fault."""
     after_s = (cycle.returned_early_at or 0.0) - cycle.observed.at
     who = "a supervisor may have restarted it" if cycle.fault.kind in ENDS_PROCESS else "someone else resumed it"
     return f"{cycle.node} returned early, {after_s:.1f} s after it was {DONE[cycle.fault.kind]}: {who}"
 
 
 def graceful_kill_text(election: Election) -> str:
-    """The warning about a kill that let the leader hand over; empty for any other election."""
+    """Return the warning about a kill that let the leader hand over; empty for any other election."""
     if election.fault is None or election.fault.kind is not FaultKind.KILL or not election.transfer:
         return ""
     return (

@@ -1,7 +1,4 @@
-"""Measures how a node returns after a fault and what its return costs. Pure: times are arguments.
-
-Faults, views, reads and writes come in, `NodeReturn` values go out.
-"""
+"""Times a node's recovery from a fault, and measures its impact on the cluster. No I/O."""
 
 from __future__ import annotations
 
@@ -22,11 +19,11 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.fault_kinds import HURTING
 
 STEPS_LIMIT_S = 60.0
-"""Steps that a node has not taken by then are left unknown."""
+"""Recovery steps that a node has not completed within this time stay unknown."""
 READS_LIMIT_S = 5.0
-"""Do not wait longer for a node that follows but has not been read from for this long."""
+"""How long to wait for a first read from a node that already follows the leader."""
 AFTER_S = 2.0
-"""A fall in throughput or an election that begins this soon after the last step is attributed to the return."""
+"""A throughput dip or an election that begins this soon after the last step is attributed to the recovery."""
 DIP_LIMIT_S = 30.0
 """A longer dip counts as the new normal."""
 LASTING_S = 0.5
@@ -36,32 +33,26 @@ _KEPT_WRITES = 64
 
 @dataclass(slots=True)
 class _Open:
-    """A return that is being measured, in absolute times."""
+    """A recovery that is being measured, in absolute times."""
 
     found: NodeReturn
     steady_from: float | None
-    """Since when the rate of writes had been undisturbed before it; None: it was disturbed."""
+    """Since when the write rate had been steady before the recovery; None: it was disturbed."""
     answered: float | None = None
     followed: float | None = None
     read: float | None = None
     asked_before: float = 0.0
-    """Until when its state is known: from the last poll, and from the last conclusive read."""
     read_before: float = 0.0
     uncertainty_s: float = 0.0
     reads: int = 0
-    """Reads sent to it, whatever their outcome."""
     election: Election | None = None
     cut: float | None = None
-    """When the next fault was caused: what follows is not a cost of the return."""
     reported: bool = False
-    """Its steps have been reported."""
     look_until: float = 0.0
-    """Until when events may be attributed to it."""
     newest: dict[str, deque[tuple[float, int]]] = field(default_factory=dict)
-    """By register: when its latest values were acknowledged."""
+    """(acknowledged at, value) of each register's latest writes."""
 
     def steps(self) -> NodeReturn:
-        """The steps so far."""
         found = self.found
         caught_up = None if self.read is None or self.followed is None else max(self.read, self.followed)
         seconds = [None if at is None else at - found.at for at in (self.answered, self.followed, caught_up)]
@@ -74,23 +65,19 @@ class _Open:
         )
 
     def seen(self, at: float, look_before: float) -> float:
-        """Take note of a step that was seen now but not at the previous look; returns its time."""
+        """Widen the uncertainty for a step that was first seen at ``at``, and return ``at``."""
         self.uncertainty_s = max(self.uncertainty_s, at - max(look_before, self.found.at))
         return at
 
 
 class ReturnMeter:
-    """Measures the return of each node after an injected fault or a restart.
+    """Times each node's recovery, from the undo of a fault until the node has caught up. Not thread-safe.
 
-    A return begins when its fault is ended, and its steps are complete when the node has caught up. Then its costs are
-    measured until the next fault: a dip in throughput, failed writes, another election.
-
-    All methods belong to one thread. `tick` returns each return twice: when its steps are known, and when its costs
-    are.
+    Then it measures the impact until the next fault: a throughput dip, failed writes, another election. `tick` returns
+    each recovery twice: when its steps are known, and when its impact is.
     """
 
     def __init__(self, writes: WriteStream) -> None:
-        """``writes``: the stream of writes, drained before each `tick`."""
         self._writes = writes
         self._hurt: dict[str, Fault] = {}
         self._open: list[_Open] = []
@@ -99,7 +86,6 @@ class ReturnMeter:
         self._under_way: Election | None = None
 
     def fault(self, fault: Fault) -> None:
-        """A fault was caused or ended by this program."""
         if fault.kind in HURTING:
             self._hurt.setdefault(fault.node, fault)
             for opened in self._open:
@@ -112,11 +98,10 @@ class ReturnMeter:
         self._open.append(_Open(found, steady_from))
 
     def load_changed(self, at: float) -> None:
-        """Writers started, stopped or changed in number: throughput before and after can't be compared."""
+        """Record a change in the number of writers: throughput before and after can't be compared."""
         self._load_since = at
 
     def election(self, election: Election, *, over: bool) -> None:
-        """An election is in progress or over, with what is known of it."""
         self._under_way = None if over else election
         first = election.first_write_s
         if over and first is not None:
@@ -130,7 +115,7 @@ class ReturnMeter:
                 opened.election = election
 
     def polled(self, poll: Poll, view: ClusterView) -> None:
-        """A poll ended; ``view`` includes it."""
+        """Record a poll; ``view`` already includes it."""
         for opened in self._open:
             if opened.reported or poll.node != opened.found.node:
                 continue
@@ -144,7 +129,6 @@ class ReturnMeter:
             opened.asked_before = poll.sent
 
     def operation(self, operation: Operation) -> None:
-        """A write or read of a register has ended."""
         for opened in self._open:
             if operation.kind is Kind.REGISTER_WRITE:
                 if operation.outcome is WriteOutcome.ACKNOWLEDGED:
@@ -170,12 +154,12 @@ class ReturnMeter:
             opened.read_before = read.start
 
     def so_far(self, ended: Fault) -> NodeReturn | None:
-        """The return that began when that ended a fault, while its steps go on."""
+        """Return the steps so far of the recovery that began with the undo ``ended``; None once it is over."""
         key = (ended.node, ended.at)
         return next((one.steps() for one in self._open if (one.found.node, one.found.at) == key), None)
 
     def tick(self, now: float) -> tuple[NodeReturn, ...]:
-        """Called after each `WriteStream.drain`."""
+        """Return the recoveries with new results; call after each `WriteStream.drain`."""
         found = tuple(self._news(now))
         self._open = [opened for opened in self._open if not opened.found.over]
         return found
@@ -197,10 +181,10 @@ class ReturnMeter:
         again = opened.found.node in self._hurt
         return never_read or again or now - opened.found.at > STEPS_LIMIT_S
 
-    # -- what it cost the others
+    # -- impact on the cluster
 
     def _cost(self, opened: _Open, now: float) -> NodeReturn | None:
-        """The return with its costs; None while they are unknown."""
+        """Return the recovery with its impact; None while that is unknown."""
         found, settled = opened.found, now - SETTLE_S
         if opened.cut is not None:
             until = min(opened.cut, settled)
@@ -222,7 +206,7 @@ class ReturnMeter:
         return replace(found, writes_failed=self._writes.evidence.failures_between(found.at, until), over=True)
 
     def _dip(self, opened: _Open, until: float) -> tuple[bool, Dip | None]:
-        """Whether the throughput can be compared with that before the return, and the dip, if there was one."""
+        """Return whether the throughput is comparable with that before the recovery, and the dip, if any."""
         at, known_from, history = opened.found.at, opened.steady_from, self._writes.history
         if known_from is None or self._load_since > at:
             return False, None
@@ -232,7 +216,7 @@ class ReturnMeter:
         return True, dip_between(history, at, until, rate, min(BEFORE_S, at - known_from))
 
     def _goes_on(self, opened: _Open, now: float) -> bool:
-        """Whether the election that it caused is still in progress or has only just ended."""
+        """Return whether an election that the recovery caused is in progress or has only just ended."""
         election = opened.election
         if election is None or now - opened.found.at > STEPS_LIMIT_S:
             return False

@@ -25,20 +25,15 @@ class Dip:
     start: float
     end: float
     share: float
-    """As a share of the rate before."""
+    """The write rate in the dip, as a share of the rate before."""
     missed: float
     """Writes missing in it compared with the rate before."""
 
 
 def dip_between(history: AckHistory, since: float, until: float, rate: float, before_s: float) -> Dip | None:
-    """The dip between two moments; None if there was none.
+    """Return the dip between two times, if any. All acknowledgements before ``until`` must be known.
 
-    Args:
-        history: the acknowledgements.
-        since: the time of the event that may have caused it.
-        until: the end of the search; all earlier acknowledgements must be known.
-        rate: per second, from `recovery.rate_before`.
-        before_s: over how many seconds before ``since`` the rate was measured.
+    ``rate`` is the writes per second over the ``before_s`` before ``since``.
     """
     width = round(span_of(rate) * BINS_PER_SECOND)
     counts = [count for _, count in history.per_tenth(since, until)]
@@ -61,7 +56,7 @@ def _sums(counts: list[int], width: int) -> list[int]:
 
 
 def _most_missing(counts: list[int], expected: float) -> tuple[int, int]:
-    """The range [first, last) in which the most are missing."""
+    """Return the range of bins [first, last) with the largest total shortfall."""
     best, found, missing, first = 0.0, (0, 1), 0.0, 0
     for at, count in enumerate(counts):
         if missing <= 0:

@@ -1,5 +1,4 @@
-"""Faults on nodes that this program did not start: by the user's commands, or else by signals to processes of the same
-user on this machine's loopback."""
+"""Injects faults on nodes that we did not start: by the user's commands, or by signals to local processes."""
 
 from __future__ import annotations
 
@@ -27,11 +26,11 @@ from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
 from confman_tui.settings.fault_means import UNDOING, FaultMeans, Target, names_peer
 
 PREPARED_S = 3.0
-"""How long a process that was found counts as the one that listens on its port, in seconds."""
+"""How long the result of a process lookup stays valid."""
 _NOTED_WITHIN_S = 10.0
 _LONGEST_LINE = 2000
 BY_SIGNALS = FaultMeans(signals=True)
-"""Without any command."""
+"""The default: signals only, without any command."""
 _ENDS = {FaultKind.RESUME: FaultKind.PAUSE, FaultKind.KILL: FaultKind.PAUSE, FaultKind.HEAL: FaultKind.ISOLATE}
 """The lasting fault that each command ends. The guard notes a partition as an isolation: one heal ends both."""
 
@@ -53,14 +52,9 @@ class UsersNodes(WithoutLinks):
         clock: Clock = now,
         member_of: Callable[[str], str] = lambda node: "",
     ) -> None:
-        """
-        Args:
-            nodes: the configured nodes, in the user's order.
-            means: holds the commands.
-            log_folder: where the output of restarted nodes goes, ``node-{port}.log`` each; None: nowhere.
-            name_of: what a node calls itself.
-            clock: stamps the ends of commands.
-            member_of: a node's name in the member list; empty while it is not in there.
+        """Restarted nodes log to ``node-{port}.log`` in ``log_folder``, if given. ``nodes`` are in the user's order.
+
+        ``name_of`` returns what a node calls itself, and ``member_of`` its name in the member list (empty if absent).
         """
         self._nodes = tuple(nodes)
         self._means = means
@@ -75,15 +69,17 @@ class UsersNodes(WithoutLinks):
         self._ended: dict[str, Listener] = {}
         self._shown: dict[str, Listener] = {}
         self._prepared: dict[str, tuple[float, Listener]] = {}
-        """Since when."""
+        """(lookup time, process) by node."""
         self._paused: dict[str, Listener] = {}
         self.guard = Guard()
         self._lock = RLock()
         atexit.register(self.close)
 
     def describe(self, node: str, kind: str = FaultKind.KILL, peer: str = "") -> str:
-        """The command, or pid and command line of the process. From now on, only this process may be signalled
-        there. For a restart without a command, the command line of the process that was ended."""
+        """Return the command, or the process that alone may be signalled from now on.
+
+        For a restart without a command, return the command line of the process that was ended.
+        """
         if kind in self._means.commands:
             return self._line(FaultKind(kind), node, peer)
         if kind == FaultKind.RESTART:
@@ -100,7 +96,6 @@ class UsersNodes(WithoutLinks):
                 self._prepared[node] = (monotonic(), find_listener(node))
 
     def kill(self, node: str) -> FaultCommand | None:
-        """SIGKILL."""
         if FaultKind.KILL in self._means.commands:
             return self._run(FaultKind.KILL, node)
         with self._lock:
@@ -114,7 +109,6 @@ class UsersNodes(WithoutLinks):
             return None
 
     def terminate(self, node: str) -> FaultCommand:
-        """SIGTERM."""
         if FaultKind.STOP in self._means.commands:
             return self._run(FaultKind.STOP, node)
         with self._lock:
@@ -124,7 +118,6 @@ class UsersNodes(WithoutLinks):
             return shutdown_of(found.pid, found.alive, self._clock)
 
     def pause(self, node: str) -> FaultCommand | None:
-        """SIGSTOP."""
         if FaultKind.PAUSE in self._means.commands:
             return self._run(FaultKind.PAUSE, node)
         with self._lock:
@@ -144,7 +137,6 @@ class UsersNodes(WithoutLinks):
             return None
 
     def resume(self, node: str) -> FaultCommand | None:
-        """SIGCONT; does nothing if the node was not paused here."""
         if FaultKind.RESUME in self._means.commands:
             return self._run(FaultKind.RESUME, node)
         with self._lock:
@@ -157,28 +149,24 @@ class UsersNodes(WithoutLinks):
             return None
 
     def isolate(self, node: str) -> FaultCommand:
-        """Cut its links; refused without a command."""
         return self._run(FaultKind.ISOLATE, node)
 
     def partition(self, node: str, peer: str) -> FaultCommand:
-        """Cut one link; refused without a command."""
         self._peers[node] = peer
         return self._run(FaultKind.PARTITION, node)
 
     def heal(self, node: str) -> FaultCommand:
-        """Restore them."""
         return self._run(FaultKind.HEAL, node)
 
     def restart(self, node: str) -> FaultCommand:
-        """Start it again; it outlives this program."""
+        """Start the node again; it outlives this program."""
         by_signal = node in self._ended or self._means.commands.keys().isdisjoint(ENDS_PROCESS)
         if by_signal and accepts(node):
             raise FaultRefusedError(f"nothing was started: a process listens on port {port_of(node)} already")
         return self._run(FaultKind.RESTART, node)
 
     def close(self) -> tuple[StillStands, ...]:
-        """Undo all pauses and isolations, and end the guard; may take some seconds. Returns what could not be undone.
-        Other faults stay."""
+        """Undo all pauses and isolations (only) and end the guard, which may take seconds. Return the failures."""
         with self._lock:
             for node in tuple(self._paused):
                 with suppress(FaultRefusedError):

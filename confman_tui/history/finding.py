@@ -21,17 +21,16 @@ class Status(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Bar:
-    """An operation, a fault or a period on the time axis of the evidence."""
+    """An operation, a fault or a period, drawn as a bar on the evidence's timeline."""
 
     lane: str
-    """Who did it: a client, or a node's base URL."""
+    """The timeline's row: a client, or a node's base URL."""
     start: float
     end: float
     """Seconds since the epoch; equal to ``start`` for an instant."""
     label: str
-    """What it was, such as ``read 3``."""
     violation: bool = False
-    """Whether it is the violation itself, as opposed to its context."""
+    """Whether the bar is the violation itself rather than context."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +46,7 @@ class Evidence:
 
     @property
     def span(self) -> tuple[float, float]:
-        """The earliest and the latest time of the bars, of which there must be one."""
+        """The earliest and the latest time of the bars. Needs at least one bar."""
         times = [at for bar in self.bars for at in (bar.start, bar.end)]
         return min(times), max(times)
 
@@ -57,7 +56,6 @@ class Evidence:
         return self.span[0] if self.origin is None else self.origin
 
     def time_text(self, at: float) -> str:
-        """A time as the axis shows it."""
         return f"{at - self.zero:.3f} s" if self.unit == "s" else f"line {at:.0f}"
 
 
@@ -66,14 +64,13 @@ class Finding:
     """The result of one check."""
 
     check: str
-    """The check's name, such as ``durability``."""
     status: Status
     summary: str
     """One line, without the name and the status."""
     exit_code: int = EXIT_OK
-    """Left at 0, it is 5 for a failed check and 11 for an inconclusive one, so neither can pass by accident."""
+    """If left at 0, a failed check gets 5 and an inconclusive check 11, so neither can pass by accident."""
     brief: str = ""
-    """The problem in a few words, for the headline. A warning without it is listed, but leaves the verdict alone."""
+    """The problem in a few words, for the headline. If empty, a warning is listed but does not affect the verdict."""
     metrics: dict[str, int | float | str | None] = field(default_factory=dict)
     """Results for JSON, by name. Integers are counts from 0 to 10^15."""
     evidence: Evidence = Evidence()
@@ -90,14 +87,14 @@ class Finding:
 
     @property
     def reason(self) -> ExitReason | None:
-        """What it contributes to the verdict."""
+        """The finding's contribution to the run's verdict; None if it has no effect."""
         if self.status is Status.PASSED or not (self.exit_code or self.brief):
             return None
         return ExitReason(self.exit_code, self.summary, self.brief or f"{self.check} {self.status}")
 
 
 def worst_of_each(findings: Iterable[Finding]) -> tuple[Finding, ...]:
-    """One finding per check out of those of several runs: the worst, and the latest among equals."""
+    """Return the worst finding of each check across several runs, and the latest among equals."""
     rank = list(Status).index
     worst: dict[str, Finding] = {}
     for finding in findings:

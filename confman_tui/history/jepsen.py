@@ -25,7 +25,7 @@ _TYPES = {outcome: name for name, outcome in _OUTCOMES.items()}
 
 
 class MalformedHistoryError(ValueError):
-    """The text names the line and what is wrong with it."""
+    """A history file is invalid. The message names the line and the problem."""
 
 
 class _Event(msgspec.Struct, gc=False):
@@ -38,14 +38,14 @@ class _Event(msgspec.Struct, gc=False):
 
 
 class ParsedHistory:
-    """A file's operations. Their times are line numbers, their nodes the processes, their values places in `values`."""
+    """The operations of a history file. Times are line numbers, nodes are processes, and values index `values`."""
 
     def __init__(self, lines: Iterable[bytes]) -> None:
-        """Raises MalformedHistoryError."""
+        """Parse the lines. Raises MalformedHistoryError."""
         self.registers: dict[str, list[Operation]] = {}
-        """By the key as JSON; empty for lines without one."""
+        """Operations by JSON-encoded key; the key is empty for lines without one."""
         self.values = {"null": NO_VALUE}
-        """Each value as JSON, so that ``1``, ``true`` and ``"1"`` stay apart."""
+        """The index of each JSON-encoded value, so that ``1``, ``true`` and ``"1"`` stay apart."""
         self._pending: dict[int | str, tuple[_Event, Operation]] = {}
         self._time = -inf
         decode, number, size = msgspec.json.Decoder(_Event).decode, 0, 0
@@ -112,7 +112,7 @@ def _json(value: Any) -> str:
 
 
 def lines_of(operations: Sequence[Operation]) -> Iterator[str]:
-    """Operations of the kinds in `FUNCTIONS` as lines, with ``time`` in nanoseconds from the first invoke.
+    """Yield register operations as JSON lines, with ``time`` in nanoseconds from the first invoke.
 
     A process has one operation at a time, and none after an ``info``, as Jepsen's checkers require.
     """

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from typing import Generic, NamedTuple, TypeVar
 
 MOST_STEPS = 2_000_000
-"""Most steps of the search, which take some seconds."""
+"""The search gives up after this many steps, which take some seconds."""
 _TRIES_PER_STEP = 16
 """A step is one new combination. Fruitless tries and large sets count too, so that time and memory are bounded."""
 
@@ -24,25 +24,25 @@ Op = TypeVar("Op")
 State = TypeVar("State", bound=Hashable)
 
 Apply = Callable[[State, Op], tuple[bool, State]]
-"""The object's sequential behaviour: whether the operation could have had its outcome in this state, and the next
-state."""
+"""The sequential model: returns whether the operation's outcome is possible in a state, and the next state."""
 
 
 @dataclass(frozen=True, slots=True)
 class Interval(Generic[Op]):
-    """One operation, and when it happened."""
+    """An operation with its start and end time."""
 
     operation: Op
     start: float
     end: float
-    """Infinite: its outcome is unknown. It must be one that the object allows in any state."""
+    """Infinite for an indeterminate operation, which the model must then allow in any state."""
 
 
 class Search(Generic[Op, State]):
-    """Starts and ends in the order of time, as a doubly linked list from which placed operations are removed."""
+    """Searches for a linearization. Starts and ends form a linked list in time order; placed operations are
+    unlinked."""
 
     def __init__(self, history: Sequence[Interval[Op]], initial: State, apply: Apply[State, Op]) -> None:
-        """``history`` may be in any order. Of equal times, starts count as before ends."""
+        """``history`` may be in any order. At equal times, starts come before ends."""
         self.steps = 0
         self._furthest = 0
         self._operations = sorted(history, key=lambda one: one.start)
@@ -58,15 +58,14 @@ class Search(Generic[Op, State]):
         self._before = [0, *range(len(events))]
         self._end_of = {number: place for place, (_, kind, number) in enumerate(events, 1) if kind == 1}
         self._left = len(self._end_of)
-        """Operations that have not been placed yet."""
 
     @property
     def culprit(self) -> Op:
-        """Once `run` has returned False: the first operation by whose end no order is left."""
+        """The first operation at whose end no valid order is left. Set once `run` has returned False."""
         return self._operations[self._number[self._furthest]].operation
 
     def run(self, most_steps: int = MOST_STEPS) -> bool | None:
-        """Whether the history is linearizable; None if that is still open after this many steps."""
+        """Return whether the history is linearizable, or None if that is undecided after ``max_steps``."""
         placed = _Placed(0, 0)
         tried: set[tuple[int, int, State]] = set()
         path: list[tuple[int, _Placed, State]] = []
@@ -118,12 +117,12 @@ class Search(Generic[Op, State]):
 
 
 class _Placed(NamedTuple):
-    """A set of operations that stays small however long the history is."""
+    """The set of placed operations, in a form that stays small however long the history is."""
 
     first: int
-    """All with a lower number are in it."""
+    """All operations with a lower number are placed."""
     later: int
-    """A bit for each from ``first`` on."""
+    """A bit for each operation from ``first`` on."""
 
     def plus(self, number: int) -> _Placed:
         bits = self.later | 1 << (number - self.first)

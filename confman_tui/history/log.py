@@ -14,9 +14,8 @@ from confman_tui.history.write_outcome import WriteOutcome
 RECORD = Struct("<BBB6sHQddIq")
 """Kind, outcome, key prefix, key digits, node, value, start, end, client, revision. Saved histories have this form."""
 MOST_SAVED = 1_400_000
-"""Most operations of a saved history: 66 MB before compression."""
+"""This many operations take 66 MB before compression."""
 _KIND, _OUTCOME = 0, 1
-"""Offsets in a record."""
 _CHUNK_BYTES = 1 << 18
 _NAMED = 255
 """The prefix of a key that does not end in 12 hex digits: its digits are an index into `OperationLog.keys`."""
@@ -43,7 +42,6 @@ class OperationLog:
         self._spill = SpillFile()
 
     def extend(self, operations: Iterable[Operation]) -> None:
-        """Add operations."""
         nodes, pack, pack_key, open_chunks = self.nodes, RECORD.pack, self._pack_key, self._open
         for one in operations:
             part = (one.kind in READ_BACK, one.namespace)
@@ -77,11 +75,10 @@ class OperationLog:
         return _NAMED, self.keys.setdefault(key, len(self.keys)).to_bytes(6, "little")
 
     def __len__(self) -> int:
-        """Number of operations of all kinds."""
         return sum(len(chunk) for chunks in self.parts.values() for chunk in chunks) // RECORD.size
 
     def of(self, *kinds: Kind, namespace: str | None = None) -> Iterator[Operation]:
-        """The operations of these kinds, one namespace after another."""
+        """Yield the operations of these kinds, one namespace after another."""
         for part in tuple(self.parts):
             if namespace in (None, part[1]) and any((kind in READ_BACK) == part[0] for kind in kinds):
                 yield from self._select(part, _KIND, bytes(kinds))
@@ -90,23 +87,23 @@ class OperationLog:
 
     @property
     def namespaces(self) -> tuple[str, ...]:
-        """The namespaces that have any."""
+        """The namespaces that have writes for the durability check to read back."""
         return tuple(namespace for read_back, namespace in self.parts if read_back)
 
     def writes(self, namespace: str, *outcomes: WriteOutcome) -> Iterator[Operation]:
-        """Those of a namespace; if outcomes are given, only with these."""
+        """Yield a namespace's writes that are read back, optionally only those with the given outcomes."""
         return self._select((True, namespace), _OUTCOME, bytes(outcomes or _OUTCOMES))
 
     def count(self, namespace: str | None = None) -> int:
-        """Their number, in one namespace or in all."""
+        """Return the number of writes that are read back, in one namespace or in all."""
         return sum(map(len, self._chunks(namespace))) // RECORD.size
 
     def outcome_columns(self, namespace: str | None = None) -> Iterator[bytes]:
-        """Their outcomes in the order of `writes`, a byte each, without unpacking millions of records."""
+        """Yield the outcomes of `writes` in order, a byte each, without unpacking millions of records."""
         return (bytes(chunk)[_OUTCOME :: RECORD.size] for chunk in self._chunks(namespace))
 
     def outcomes(self, namespace: str | None = None) -> tuple[int, int, int]:
-        """How many of them were acknowledged, failed and indeterminate."""
+        """Return how many of the writes that are read back were acknowledged, failed and indeterminate."""
         counts = Counter[WriteOutcome]()
         for column in self.outcome_columns(namespace):
             counts.update({outcome: column.count(outcome) for outcome in _OUTCOMES})
@@ -117,7 +114,7 @@ class OperationLog:
         return [chunk for name in self.namespaces if namespace in (None, name) for chunk in self.parts[True, name]]
 
     def _select(self, part: tuple[bool, str], offset: int, wanted: bytes) -> Iterator[Operation]:
-        """The operations that have one of the ``wanted`` bytes at this offset, as they were at the first step."""
+        """Yield the operations with a ``wanted`` byte at ``offset``, except those added during the iteration."""
         sizes = [(chunk, len(chunk)) for chunk in self.parts.get(part, ())]
         nodes, prefixes, keys = tuple(self.nodes), tuple(self.prefixes), tuple(self.keys)
         for chunk, size in sizes:

@@ -38,7 +38,6 @@ class Kind(IntEnum):
 
     @property
     def label(self) -> str:
-        """The name in files and tables, such as ``put``."""
         return self.name.lower()
 
 
@@ -63,7 +62,7 @@ class Operation(Struct, frozen=True, array_like=True, gc=False):
     outcome: WriteOutcome
     """Ok (``ACKNOWLEDGED``), failed without effect (``REFUSED``, ``CONFLICT``) or indeterminate (``UNKNOWN``)."""
     due: float | None = None
-    """When it was due in an open loop. Not logged."""
+    """When the request was due in an open loop. Not logged."""
     client: Annotated[int, Meta(ge=0, lt=1 << 32)] = 0
     """Number of the user, reader or watcher."""
     revision: Annotated[int, Meta(ge=-(1 << 63), le=(1 << 63) - 1)] = 0
@@ -73,15 +72,14 @@ class Operation(Struct, frozen=True, array_like=True, gc=False):
 
     @property
     def ok(self) -> bool:
-        """Whether it succeeded."""
         return self.outcome is WriteOutcome.ACKNOWLEDGED
 
 
 class OperationSink(Protocol):
-    """Takes operations from any thread. A call must not take more than a microsecond or two."""
+    """Receives operations from any thread. A call must not take more than a microsecond or two."""
 
     def started(self, at: float) -> None:
-        """One of `WRITES` is being sent."""
+        """Record that a write (one of `WRITES`) is being sent."""
 
     def ended(self, operation: Operation, /) -> None:
-        """An operation has ended. Bulk reads are only counted, and don't come here."""
+        """Record a finished operation. Bulk reads are only counted, and are not reported here."""

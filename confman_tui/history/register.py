@@ -18,12 +18,11 @@ class RegisterPace:
 
     registers: int = 2
     reads_per_s: float = 3.0
-    """Reads per second of each node, by its own reader."""
+    """For each node, which has a reader of its own."""
     writes_per_s: float = 1.5
-    """Writes per second of all registers together. After each write the writer reads the register, from the nodes in
-    turn."""
+    """For all registers together. After each write, the writer reads the register from the next node in turn."""
     alert_times: float = 4.0
-    """Factor of both rates while the watch is alert, because reads may be stale then."""
+    """The factor for both rates during fast polling, when reads are more likely to be stale."""
 
 
 DEFAULT_PACE = RegisterPace()
@@ -37,15 +36,15 @@ NOT_READY = 1
 
 
 def reader_name(read: Operation) -> str:
-    """The client of a read: ``writer``, or the base URL of the node whose reader it is."""
+    """Return the client of a read: ``writer``, or the base URL of the reader's node."""
     return "writer" if read.client == WRITER else read.node
 
 
 def history_of(operations: Sequence[Operation]) -> list[Interval[Operation]]:
-    """The history of one register for the search, without failed operations, which had no effect.
+    """Return one register's history for the search, without failed operations, which had no effect.
 
-    Indeterminate writes have no end, which is what makes a search long. But one whose value nobody may have seen may as
-    well not have happened, and the only write of a value happened before that value was first seen.
+    Indeterminate writes have no end, which makes a search long. So a write whose value nobody can have seen is left
+    out, and the only write of a value ends when that value was first seen.
     """
     done = [one for one in operations if one.ok]
     open_ = [one for one in operations if one.outcome is WriteOutcome.UNKNOWN and one.kind is not Kind.REGISTER_READ]
@@ -63,7 +62,7 @@ def history_of(operations: Sequence[Operation]) -> list[Interval[Operation]]:
 
 
 def apply(state: int, operation: Operation) -> tuple[bool, int]:
-    """The sequential behaviour of a register, whose state is its value. A CAS expects `Operation.revision`."""
+    """Apply an operation to the sequential model of a register. A CAS expects `Operation.revision`."""
     if operation.kind is Kind.REGISTER_READ:
         return operation.value == state, state
     if operation.kind is Kind.CAS and operation.revision != state:

@@ -1,4 +1,4 @@
-"""Keeps full chunks of the log in a temporary file until verification reads them."""
+"""Moves full chunks of the operation log to a temporary file until verification reads them."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from threading import Lock
 
 
 class Spilled:
-    """A block in the file."""
+    """A reference to a block in a `SpillFile`."""
 
     __slots__ = ("_file", "_length", "_offset")
 
@@ -22,13 +22,12 @@ class Spilled:
         return self._length
 
     def __bytes__(self) -> bytes:
-        """The block, read from disk each time. Raises OSError."""
+        """Read the block from disk. Raises OSError."""
         return self._file.read(self._offset, self._length)
 
 
 class SpillFile:
-    """An unnamed temporary file of consecutive blocks, which disappears with its last user or with the process, however
-    that ends. Thread-safe."""
+    """An unnamed temporary file of blocks. It disappears with its last user or with the process. Thread-safe."""
 
     def __init__(self) -> None:
         self._descriptor: int | None = None
@@ -36,8 +35,7 @@ class SpillFile:
         self._lock = Lock()
 
     def put(self, block: bytes | bytearray) -> Spilled:
-        """Append a block to the file. Raises OSError if it can't be written completely; the caller still has it
-        then."""
+        """Append a block. Raises OSError if the block can't be written completely."""
         with self._lock:
             if self._descriptor is None:
                 with tempfile.TemporaryFile() as file:
@@ -54,7 +52,6 @@ class SpillFile:
         return Spilled(self, offset, written)
 
     def read(self, offset: int, length: int) -> bytes:
-        """A block's bytes."""
         assert self._descriptor is not None
         data = os.pread(self._descriptor, length, offset)
         if len(data) != length:

@@ -28,12 +28,11 @@ LEASE_KINDS = (Kind.LEASE_GRANT, Kind.LEASE_RENEW, Kind.LEASE_CHECK)
 
 
 def announcement(kind: Kind, clients: int, at: float, *, every_event: bool = False) -> Operation:
-    """The first record, which tells a check how many clients to expect, so that it can't pass without them."""
+    """Return the first record, which tells a check how many clients to expect, so that it can't pass without them."""
     return Operation(kind, "", "", clients, at, at, "", WriteOutcome.NOT_SENT, revision=int(every_event))
 
 
 def is_announcement(operation: Operation) -> bool:
-    """Whether `announcement` made it."""
     return operation.outcome is WriteOutcome.NOT_SENT
 
 
@@ -57,11 +56,11 @@ class StreamSample:
 
     @property
     def stood_still(self) -> bool:
-        """Never: graphs draw all samples alike."""
+        """Always False, so that graphs can treat this like a sample of the load."""
         return False
 
     def merged(self, later: StreamSample) -> StreamSample:
-        """One sample with the worst of both."""
+        """Return one sample with the worst values of both."""
 
         def worst(first: dict[str, float], second: dict[str, float]) -> dict[str, float]:
             return {node: max(first.get(node, 0.0), second.get(node, 0.0)) for node in first | second}

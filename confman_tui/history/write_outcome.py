@@ -6,37 +6,33 @@ from enum import IntEnum
 from zlib import adler32, crc32
 
 NO_BYTES_DIGEST = 1 << 32
-"""`bytes_digest` of nothing: CRC-32 begins with 0 and Adler-32 with 1."""
+"""The `bytes_digest` of empty data: CRC-32 begins with 0 and Adler-32 with 1."""
 
 
 class WriteOutcome(IntEnum):
     """The known outcome of a write."""
 
     ACKNOWLEDGED = 0
-    """200: it happened, and must be kept."""
+    """The write succeeded, and must be durable."""
     REFUSED = 1
-    """Certainly refused (connection refused, no permission, no leader): it did not happen."""
+    """The write certainly did not happen: connection refused, no permission, or no leader."""
     UNKNOWN = 2
-    """Timeout, reset, cut short, not confirmed in time, anything else: it may or may not have happened."""
+    """The write is indeterminate: a timeout, a reset, a truncated response, no confirmation in time, or other."""
     NOT_SENT = 3
-    """This machine lacked something, such as a free port: it did not happen, and says nothing of the cluster."""
+    """A local limit, such as no free port, prevented the request. This says nothing about the cluster."""
     CONFLICT = 4
     """A compare-and-swap found another value: the cluster served it, and it had no effect."""
 
 
 def value_digest(value: str) -> int:
-    """The digest that the log keeps instead of the value; see `bytes_digest`."""
+    """Return the `bytes_digest` that the log stores instead of the value."""
     return bytes_digest(value.encode())
 
 
 def bytes_digest(data: bytes, before: int = NO_BYTES_DIGEST) -> int:
-    """64 bits: CRC-32 (ISO 3309) and, above it, Adler-32 (RFC 1950) of the bytes.
+    """Return a 64-bit digest: CRC-32 (ISO 3309) in the low half, Adler-32 (RFC 1950) in the high half.
 
-    A cluster may alter a value but does not forge checksums, so no cryptographic digest is needed. This one takes a
-    fifth of BLAKE2b's time per write.
-
-    Args:
-        data: the bytes.
-        before: the digest of the preceding bytes, so that a common beginning is processed only once.
+    A cluster may alter a value but does not forge checksums, and this takes a fifth of BLAKE2b's time. ``before`` is
+    the digest of the preceding bytes, so that a common prefix is processed only once.
     """
     return crc32(data, before & 0xFFFFFFFF) | adler32(data, before >> 32) << 32

@@ -1,4 +1,4 @@
-"""What a verification of acknowledged writes ends as (`Verification`): plain and frozen."""
+"""`Verification`: the result of reading a run's writes back, as frozen data."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from confman_tui.core.quorum import quorum_of
 
 @dataclass(frozen=True, slots=True)
 class UnreadNode:
-    """A node whose answers did not count in a verification."""
+    """A node that was left out of a verification."""
 
     node: str
     why: str
-    """In words, such as ``not ready for 30 s``."""
+    """The reason as text, such as ``not ready for 30 s``."""
 
 
 class Breach(StrEnum):
-    """How the cluster broke its promise for one key."""
+    """The kind of durability violation of one key."""
 
     LOST = "lost"
     DIVERGED = "diverged"
@@ -29,14 +29,14 @@ class Breach(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class BrokenKey:
-    """A key for which the cluster broke its promise."""
+    """A key with a durability violation."""
 
     key: str
     """``namespace/key``."""
     breach: Breach
     holds: dict[str, str] = field(default_factory=dict)
-    """What each configured node holds, in words, by its base URL: ``as written``, ``nothing``, ``another value``, ``a
-    refused value``, ``not read``; ``(not caught up)`` where it proves nothing."""
+    """The key's state on each configured node, by base URL: ``as written``, ``nothing``, ``another value``, ``a refused
+    value`` or ``not read``, followed by ``(not caught up)`` where the state proves nothing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,13 +47,13 @@ class Verification:
     refused: int = 0
     """Certainly refused: the write can't have happened."""
     unknown: int = 0
-    """No clear answer: the write may or may not have happened."""
+    """Indeterminate: the write may or may not have happened."""
     lost: int = 0
     """Acknowledged, but absent or different on a majority of the configured nodes."""
     stale: int = 0
     """Acknowledged, at first absent or different on a node, but correct within 5 s."""
     recovered: int = 0
-    """Unknown, but present."""
+    """Indeterminate, but applied."""
     phantom: int = 0
     """Certainly refused, but present; late ones included."""
     checked: int = 0
@@ -62,16 +62,15 @@ class Verification:
     broken: tuple[BrokenKey, ...] = ()
     """Each lost, diverged or phantom write (the first 1,000)."""
     note: str = ""
-    """Why there is no verdict, what was left unchecked, and which nodes were left out, in words."""
+    """Text on why the check is inconclusive, what was left unchecked, and which nodes were left out."""
     without: tuple[UnreadNode, ...] = ()
-    """The configured nodes that were left out of it."""
+    """The configured nodes that were left out."""
     unread: int = 0
-    """Writes that should have been read back but were not, because of a stop or because no node was left to read
-    from."""
+    """Writes that were not read back, because of a stop or because no node was left to read from."""
     asked: bool = True
-    """False: switched off (``--verify off``)."""
+    """Whether verification was requested; False with ``--verify off``."""
     by_probe: int = 0
-    """Those among ``acknowledged`` that the probe wrote; the run's own figures leave them out."""
+    """How many of ``acknowledged`` the probe wrote; the run's own metrics leave these out."""
     diverged: int = 0
     """Acknowledged, but permanently absent or different on a node that has caught up, though not on a majority."""
     not_caught_up: int = 0
@@ -79,9 +78,9 @@ class Verification:
     unproven: int = 0
     """Acknowledged and correct on each node that was read, but these were fewer than a majority."""
     late: int = 0
-    """Those among ``phantom`` that only appeared after the run was verified."""
+    """How many of ``phantom`` appeared only after the run was verified."""
     nodes_read: int = 0
-    """Number of nodes whose answers counted; of several runs, the fewest."""
+    """The number of nodes that were read; over several runs, the minimum."""
     nodes: int = 0
     """Configured nodes; 0: not known (results of early versions)."""
 
@@ -97,23 +96,22 @@ class Verification:
 
     @property
     def judged(self) -> bool:
-        """Whether there is a verdict: writes were acknowledged, all intended ones were read back from a majority of the
-        configured nodes, and no node that differs had fallen behind."""
+        """Whether writes were acknowledged, all chosen writes were read from a majority, and no differing node
+        lagged."""
         open_ = self.unread + self.unproven + self.not_caught_up
         return self.checked > 0 and self.acknowledged > 0 and open_ == 0 and self.majority_read
 
     @property
     def missed(self) -> bool:
-        """Whether a verdict is missing: it was asked for, and writes had been started."""
+        """Whether verification was requested and writes were sent, but the result is not conclusive."""
         started = self.acknowledged + self.refused + self.unknown > 0
         return self.asked and started and not self.judged
 
     @property
     def failed(self) -> bool:
-        """Whether any write was lost, diverged or appeared from nowhere, however much was read."""
+        """Whether any write was lost, diverged or a phantom, however little was read."""
         return self.lost > 0 or self.diverged > 0 or self.phantom > 0
 
     @property
     def passed(self) -> bool:
-        """True if there were writes to judge, and none was lost, diverged or appeared from nowhere."""
         return self.judged and not self.failed

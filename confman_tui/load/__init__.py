@@ -1,1 +1,1 @@
-"""Makes the load: Locust on its own thread or in workers. Every request is counted, every second reported."""
+"""Generates the load with Locust, on a thread of its own or in workers, and reports metrics every second."""

@@ -16,26 +16,24 @@ from confman_tui.workloads.keyspace import weighted
 
 
 class Asked(Protocol):
-    """An operation as the system encodes it.
+    """An operation's encoded request, together with the check of its response.
 
-    If a status other than 200 can be a success, such as 404 for a deleted key, it also has a method
-    ``expects(outcome, body) -> bool``.
+    If a status other than 200 can be a success, such as 404 for a deleted key, it also has a method ``expects(outcome,
+    body) -> bool``.
     """
 
     @property
-    def request(self) -> Request:
-        """As it is sent."""
+    def request(self) -> Request: ...
 
     def is_in(self, body: bytes | None) -> bool:
-        """Whether the body of a 200 is what was asked for."""
+        """Return whether the body of a 200 response holds the expected result."""
 
 
 NextCall = Callable[[], tuple[OperationKind, Asked]]
-"""Makes a request, and names the operation that it is counted under."""
+"""Returns the next request, and the operation that it is counted under."""
 
 
 def call_makers(plan: RunPlan, reads: Sequence[Read], writes: WriteMaker) -> dict[OperationKind, NextCall]:
-    """How each operation is made. ``reads`` are those of the tier's seeded keys."""
     get, put = OperationKind.GET, OperationKind.PUT
     makers: dict[OperationKind, NextCall] = {
         get: lambda: (get, reads[int(random.random() * len(reads))]),
@@ -53,7 +51,6 @@ def call_makers(plan: RunPlan, reads: Sequence[Read], writes: WriteMaker) -> dic
 
 
 def mixed(makers: Mapping[OperationKind, NextCall], mix: Mapping[OperationKind, float]) -> NextCall:
-    """Draws the operations at random, by their weights."""
     chosen = [makers[kind] for kind in mix]
     if len(chosen) == 1:
         return chosen[0]

@@ -33,11 +33,11 @@ class _State(NamedTuple):
 
 _ABSENT = _State(0, 0)
 _Learn = Callable[[_State | None], None]
-"""Takes a counter's state from a response; None: it has changed, and must be read."""
+"""Receives a counter's state from a response, or None if the counter has changed and must be read."""
 
 
 class CasCalls:
-    """Makes the requests of one process. Counters start absent, which counts as 0."""
+    """Builds the compare-and-swap requests of one process. Counters start absent, which counts as 0."""
 
     def __init__(self, plan: RunPlan, keys: KeySpace, writes: WriteMaker) -> None:
         system = SYSTEMS[plan.access.system]
@@ -50,7 +50,7 @@ class CasCalls:
         self._seen: dict[int, _State | None] = {}
 
     def next(self) -> tuple[OperationKind, _Increment | _Refresh]:
-        """Increment a counter, or read it if its state is not known."""
+        """Return a request that increments a counter, or that reads the counter if its state is unknown."""
         number = self._choose()
         namespace, key = self._keys.namespaces.counters, self._keys.name(number)
         seen = self._seen.get(number, _ABSENT)
@@ -62,14 +62,15 @@ class CasCalls:
         return OperationKind.CAS, _Increment(namespace, key, request, seen.value, self._system, learn)
 
     def _learn(self, number: int, assumed: _State | None, found: _State | None) -> None:
-        """Responses overtake each other, so an older state replaces only the one that it has refuted."""
+        """Cache a counter's state. Responses can arrive out of order, so an older state replaces only the ``assumed``
+        state that it has refuted."""
         held = self._seen.get(number, _ABSENT)
         if held is None or held == assumed or (found is not None and found.revision > held.revision):
             self._seen[number] = found
 
 
 class _Increment(Mutation):
-    """Its `Operation.value` is the count that it writes. A conflict is a successful request."""
+    """A compare-and-swap whose `Operation.value` is the count it writes. A conflict is a successful request."""
 
     kind = Kind.CAS
 
@@ -100,8 +101,6 @@ class _Increment(Mutation):
 
 
 class _Refresh:
-    """A read of a counter."""
-
     def __init__(self, request: Request, system: Swaps, learn: _Learn) -> None:
         self.request = request
         self._system = system

@@ -1,7 +1,7 @@
-"""Why a request failed (refused, reset, timeout …): what each error and each answer counts as.
+"""Classifies client errors and error responses by cause (refused, reset, timeout …).
 
-Texts hold no key and no path, so that equal failures are one row in every table and file; the only address in them is
-the one that a redirect led away to.
+Error texts hold no key and no path, so that equal failures share one row in every table and file. The only address in a
+text is the target of a redirect that was not followed.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from confman_tui.systems.interface import Meaning, Outcome
 _RESETS = (errno.ECONNRESET, errno.EPIPE, errno.ECONNABORTED, errno.ENOTCONN, errno.ESHUTDOWN)
 _OF_MEANING = {Meaning.NO_LEADER: Cause.NO_LEADER, Meaning.NOT_REPLICATED: Cause.NOT_REPLICATED}
 _EXPLAINED = (Cause.OTHER, Cause.ERROR_STATUS, Cause.THIS_MACHINE, *_OF_MEANING.values())
-"""Causes whose texts are rows of their own."""
+"""Causes for which each distinct error text gets its own row."""
 
 
 class RequestFailure(Exception):
@@ -51,21 +51,19 @@ class RequestFailure(Exception):
 
     @property
     def write_outcome(self) -> WriteOutcome:
-        """What this failure says about the outcome of a write."""
         if not self.did_not_happen:
             return WriteOutcome.UNKNOWN
         return WriteOutcome.NOT_SENT if self.cause in OWN_CAUSES else WriteOutcome.REFUSED
 
 
 def of_redirect(status: int, location: str) -> RequestFailure:
-    """The failure for a redirect that leads to no configured node, or that must not be followed with a write."""
     return RequestFailure(Cause.REDIRECTED_AWAY, f"{status} to {cleaned(location)}")
 
 
 def of_outcome(status: int, outcome: Outcome, node: str, *, grpc: bool = False) -> RequestFailure:
-    """The failure for an answer other than 200; ``node`` is the short name of the node that gave it.
+    """Return the failure for a response other than 200 from the node with the short name ``node``.
 
-    ``grpc``: the status is only the HTTP equivalent of a gRPC code.
+    With ``grpc``, the status is only the HTTP equivalent of a gRPC code.
     """
     meaning, not_done, text = outcome
     if meaning in _OF_MEANING:
@@ -89,7 +87,6 @@ def _of_grpc(error: GrpcError) -> RequestFailure:
 
 
 def of_error(error: BaseException) -> RequestFailure:
-    """The failure for an error raised by the HTTP client."""
     if isinstance(error, RequestFailure):
         return error
     if isinstance(error, GrpcError):
@@ -98,7 +95,7 @@ def of_error(error: BaseException) -> RequestFailure:
     if lack is Lack.FILES:
         return RequestFailure(Cause.OUT_OF_FILES, did_not_happen=True)
     if lack is not None:
-        # memory can also be short for an answer
+        # memory can also run out while the response is read
         return RequestFailure(Cause.THIS_MACHINE, lack, did_not_happen=lack is not Lack.MEMORY)
     if isinstance(error, ConnectionRefusedError):
         return RequestFailure(Cause.REFUSED, did_not_happen=True)

@@ -18,23 +18,19 @@ from confman_tui.systems.interface import Request
 class AnyClient(Protocol):
     """Sends requests over HTTP or gRPC."""
 
-    def ask(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> Answer:
-        """Send a request once and read its response."""
+    def ask(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> Answer: ...
 
-    def close(self) -> None:
-        """Close the connections that are not in use."""
+    def close(self) -> None: ...
 
 
 class ClientPool:
-    """An `AnyClient` for many greenlets of one thread."""
+    """A `RequestClient` that many greenlets of one thread share."""
 
     def __init__(self, make_client: Callable[[ClientOptions], AnyClient], options: ClientOptions) -> None:
         self._make_client, self._options = make_client, options
         self._idle = defaultdict[str, list[AnyClient]](list)
-        """By node, the most recently used one last."""
 
     def ask(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> Answer:
-        """Send a request on the node's most recently used free connection."""
         idle = self._idle[node]
         client = idle.pop() if idle else self._make_client(self._options)
         try:
@@ -43,7 +39,7 @@ class ClientPool:
             idle.append(client)
 
     def close(self) -> None:
-        """Close the free connections. Each user does so when it stops, which leaves none after the last."""
+        """Close the idle connections. Each user calls this when it stops, so none is left after the last user."""
         for idle in self._idle.values():
             while idle:
                 idle.pop().close()

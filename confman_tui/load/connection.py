@@ -22,33 +22,30 @@ from geventhttpclient.connectionpool import ConnectionPool
 CONNECTION_TIMEOUT_S = 1.0
 _RECEIVE_BYTES = 64 * 1024
 _poll = get_original("select", "poll")
-"""The standard library's, also under stock Locust, where gevent's would let other users run."""
+"""The standard library's ``poll``, even under stock Locust, where gevent's would yield to other users."""
 _getaddrinfo = get_original("socket", "getaddrinfo")
 _READABLE = select.POLLIN | select.POLLPRI | select.POLLHUP | select.POLLERR
 
 
 @dataclass(frozen=True, slots=True)
 class ClientOptions:
-    """How one user talks to the nodes."""
+    """The limits, TLS context, headers and proxy of one user's client."""
 
     most_bytes: int
-    """Size limit of a response body."""
     timeout_s: float
-    """Time limit of a request."""
     tls: Callable[[], Any]
-    """Returns the context for nodes with TLS."""
     connect_s: float = CONNECTION_TIMEOUT_S
     headers: Mapping[str, str] = field(default_factory=dict)
-    """Added to every request."""
     proxy: tuple[str, int] | None = None
 
 
 class _Pool(ConnectionPool):
-    """Opens sockets. Of a name's addresses, the one that answered last is tried first: its error is then the one that
-    is raised, and not that of an address where the node never listened."""
+    """Opens sockets, trying first the host's address that last accepted a connection.
+
+    The error that is raised is then that address's, and not that of an address where the node never listened.
+    """
 
     tls: Any = None
-    """The context of connections under TLS."""
     tunnel = False
     _answered: Any = None
 
@@ -70,7 +67,7 @@ class _Pool(ConnectionPool):
 
 
 class Connection:
-    """Can be opened again after it was closed. Deadlines are on the clock `time.perf_counter`."""
+    """A socket to one node that can be reopened after it was closed. Deadlines use `time.perf_counter`."""
 
     def __init__(self, node: str, options: ClientOptions) -> None:
         parts = urlsplit(node)
@@ -86,14 +83,12 @@ class Connection:
         if self.secure:
             self._pool.tls, self._pool.tunnel = options.tls(), options.proxy is not None
         self.host = parts.netloc.rpartition("@")[2]
-        """As requests name it."""
         self.socket: Any = None
         self._poll = _poll()
         self._arrived: Any = None
-        """gevent's watcher for bytes from the node."""
 
     def open(self) -> None:
-        """Connect anew. Raises OSError."""
+        """Connect, closing any previous socket. Raises OSError."""
         self.close()
         sock = self.socket = self._pool.get_socket()
         self._poll = _poll()  # not `select`, which refuses file descriptors above 1,023
@@ -101,11 +96,10 @@ class Connection:
         self._arrived = gevent.get_hub().loop.io(sock.fileno(), 1)
 
     def is_readable(self) -> bool:
-        """Whether the node has sent something, or closed the connection."""
         return bool(self._poll.poll(0))
 
     def send(self, data: bytes, deadline: float) -> None:
-        """Send all of it, unless the node has closed the connection: its response may still be there to read."""
+        """Send all the data. A connection that the node closed is no error: its response may still be readable."""
         sock = self.socket
         try:
             sock.settimeout(_time_left(deadline))
@@ -116,7 +110,7 @@ class Connection:
             pass
 
     def receive(self, deadline: float) -> bytes:
-        """The next bytes; empty at the end of the connection. Raises OSError."""
+        """Return the next bytes, which are empty at the end of the connection. Raises OSError."""
         if self.secure:
             self.socket.settimeout(_time_left(deadline))
         else:
@@ -126,7 +120,7 @@ class Connection:
         return data
 
     def _wait(self, seconds: float) -> None:
-        """Like `gevent.socket.wait`, without the timeout, waiter and exception that it makes for each call."""
+        """Wait like `gevent.socket.wait`, but without creating a timeout, a waiter and an exception per call."""
         hub, resume = gevent.get_hub(), gevent.getcurrent().switch
         timer = hub.loop.timer(seconds, priority=-1)  # a response that is already there comes first
         try:
@@ -139,7 +133,6 @@ class Connection:
             timer.close()
 
     def close(self) -> None:
-        """Close the socket, if there is one."""
         sock, self.socket = self.socket, None
         if sock is not None:
             self._arrived.close()

@@ -1,7 +1,7 @@
-"""What the users of one run share: what to send, where to, and what is in flight.
+"""The state that the users of one run share: what to send, where to, and what is in flight.
 
-In the program the engine makes it from a `RunPlan`; under the stock ``locust`` command it is made from the
-environment's BENCH_ variables. The user classes see no difference.
+The engine builds it from a `RunPlan`; under the stock ``locust`` command it is built from the BENCH_ environment
+variables. The user classes see no difference.
 """
 
 from __future__ import annotations
@@ -43,28 +43,20 @@ from confman_tui.systems.interface import GRPC
 from confman_tui.workloads.data.key_registry import read_registry
 
 _SIGN_EVERY_S = 0.05
-"""Least time between two reports of trouble: a failing cluster can produce thousands of failures a second."""
+"""Limits trouble reports, because a failing cluster can produce thousands of failures a second."""
 _ITEM_BYTES = 1024
-"""Bound of an item of a list, without its value."""
 _MOST_TEXTS = 40
-"""How many different error texts are counted separately: a server that keeps inventing new ones must not fill the
-memory."""
+"""Keeps a server that invents ever new error texts from filling the memory."""
 
 
 class RunContext:
-    """Shared by all users of one `locust.env.Environment`; only the thread that runs them changes it."""
+    """The state shared by all users of one `locust.env.Environment`. Only their thread changes it."""
 
     def __init__(
         self, plan: RunPlan, board: TargetBoard, observer: OperationSink | None = None, *, stock: bool = False
     ) -> None:
-        """
-        Args:
-            plan: what to send.
-            board: where to.
-            observer: gets every write.
-            stock: whether the ``locust`` command runs the users. Their classes then set the share of writes and the
-                pauses, and a redirect may lead to any node.
-        """
+        """``observer`` receives every write. ``stock`` means that the ``locust`` command runs the users: their classes
+        then set the write share and the think time, and a redirect may lead to any node."""
         self.plan = plan
         self.board = board
         self.observer = observer
@@ -85,17 +77,14 @@ class RunContext:
             self.read_route = self.write_route = self.balancer.choose
         self.stalls = StallMeter()
         self.schedule = Schedule(plan.rate) if plan.rate is not None else None
-        """When requests are due (open loop); None: a user sends its next request after its last answer (closed
-        loop)."""
+        """When requests are due in an open loop; None in a closed loop."""
         self.writes = WriteMaker(plan, digests=observer is not None)
         self.reads = reads_of(plan)
-        """What readers choose from."""
         self.call_makers = call_makers(plan, self.reads, self.writes)
         self.next_call = mixed(self.call_makers, plan.workload.mix)
         unknown = MAX_PAYLOAD if plan.keys and plan.write_share < 1 else 0
         growth = 2 if SYSTEMS[plan.access.system].facts.is_plugin else 1  # room for base64 or hex
         self.most_bytes = entry_bytes(growth * max(plan.payload_bytes, plan.seeded_bytes or unknown))
-        """Of an answer's body."""
         if plan.key_space is not None:
             # base64 adds a third to each value
             self.most_bytes += max(1, plan.key_space.listed) * (plan.payload_bytes * 3 // 2 + _ITEM_BYTES)
@@ -115,8 +104,10 @@ class RunContext:
                     http2_context(context)
 
     def ssl_context(self, cafile: str | None = None) -> Any:
-        """The TLS context of all users, made once. geventhttpclient's own choice of CAs,
-        ``cafile``, is left aside. Raises UsageError, as `confman_tui.clients.tls.make_context` does."""
+        """Return the TLS context of all users, created once. Raises UsageError.
+
+        ``cafile``, geventhttpclient's own choice of CAs, is ignored.
+        """
         if self._ssl_context is None:
             from gevent.ssl import SSLContext  # that of the standard library would hold up the hub
 
@@ -124,7 +115,7 @@ class RunContext:
         return self._ssl_context
 
     def target_of(self, location: str, node: str) -> str | None:
-        """The node that a redirect of ``node`` leads to; None if it must not be followed."""
+        """Return the node that a redirect from ``node`` leads to, or None if it must not be followed."""
         targets = self.board.current
         nodes = targets.nodes
         if self.stock and (named := normalise(location)) and named.startswith(node.partition(":")[0] + ":"):
@@ -134,8 +125,8 @@ class RunContext:
 
     @property
     def stopping(self) -> bool:
-        """Set before users are stopped, so that none begins another request or goes on waiting for a leader. In an
-        open loop nothing is due from then on."""
+        """Set before users are stopped: they then begin no request, stop waiting for a leader, and nothing becomes
+        due."""
         return self._stopping
 
     @stopping.setter
@@ -147,54 +138,52 @@ class RunContext:
             self.schedule.stop(now())
 
     def begin(self, started: float, seconds: float | None) -> None:
-        """The run begins: in an open loop, its first request is due at ``started``, its last one before ``seconds``
-        have passed (None: before the run's end)."""
+        """Start an open loop's schedule at ``started``, for ``seconds`` (None: until the run ends)."""
         if self.schedule is not None:
             self.schedule.begin(started, inf if seconds is None else started + seconds)
 
     def set_rate(self, rate: float) -> None:
-        """Change an open loop's pace from now on; nothing happens in a closed loop."""
         if self.schedule is not None and not self._stopping:
             self.schedule.set_rate(rate, now())
 
     def report_trouble(self, at: float, what: str) -> None:
-        """A request failed at ``at`` in a way that suggests trouble, or is late. Passed on at most twenty times a
-        second."""
+        """Tell the observer of a request that is late or suggests an outage, at most twenty times a second."""
         if self._report_trouble is not None and at - self._reported >= _SIGN_EVERY_S:
             self._reported = at
             self._report_trouble(what)
 
     def oldest_s(self, at: float) -> float:
-        """Age of the oldest request in flight; 0 when there is none."""
         return max(0.0, at - next(iter(self.in_flight.values()), at))
 
     def take_share(self, first_user: int, token: str) -> None:
-        """Make this one of several contexts of one run. Its users are numbered from ``first_user``, so that all users
-        together are spread over the nodes as in a single process, and its keys begin with a token of their own."""
+        """Make this context one worker's part of a run.
+
+        Its users are numbered from ``first_user``, so that all users together are spread over the nodes as in a single
+        process, and its keys begin with ``token``.
+        """
         self._users = first_user
         self.writes.take_token(token)
 
     def short_name(self, node: str) -> str:
-        """What a node is called in texts, such as ``:6100``."""
+        """Return the node's name in error texts, such as ``:6100``."""
         if node not in self._short:
             self._short = {node: full_name(node), **short_names(self.board.current.nodes)}
         return self._short[node]
 
     def client_for_user(self, options: ClientOptions) -> AnyClient:
-        """A client of the user's own or, in an open loop, the one that all users share."""
+        """Return a new client or, in an open loop, the pool that all users share."""
         if self.schedule is None:
             return self.make_client(options)
         self._pool = self._pool or ClientPool(self.make_client, options)
         return self._pool
 
     def enrol(self) -> int:
-        """A number of its own for each user, from 0."""
         number = self._users
         self._users = number + 1
         return number
 
     def bounded(self, text: str) -> bool:
-        """Whether an error's text is among the first forty different ones of this run."""
+        """Register an error text, and return whether it is among the run's first `_MAX_ERROR_TEXTS` distinct texts."""
         if text in self._texts:
             return True
         if len(self._texts) >= _MOST_TEXTS:
@@ -204,11 +193,7 @@ class RunContext:
 
 
 def from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writes: bool) -> RunContext:
-    """The context of a stock ``locust`` run, from the environment's BENCH_ variables.
-
-    Raises:
-        UsageError: a variable is missing or wrong; says which, and what is allowed.
-    """
+    """Build the context of a stock ``locust`` run. Raises UsageError if a BENCH_ variable is missing or wrong."""
     needed = ["BENCH_API_KEY"]
     if reads:
         needed.append("BENCH_KEY_REGISTRY_FILE")
@@ -241,15 +226,10 @@ def from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writ
 
 
 _NAMESPACE = r"[A-Za-z0-9][A-Za-z0-9._/-]{0,252}"
-"""What a namespace's name looks like."""
 
 
 def _namespaces(text: str) -> tuple[str, ...]:
-    """The names in BENCH_NAMESPACES: a JSON list, as the original suite writes it, or separated by commas.
-
-    Raises:
-        UsageError: it is neither, or a name is none.
-    """
+    """Parse BENCH_NAMESPACES: a JSON list, as the original suite writes it, or comma-separated. Raises UsageError."""
     allowed = (
         'allowed is a JSON list of names, such as ["bench-small-000"], or names separated by commas; '
         "a name has letters, digits, dots, slashes, hyphens and underscores"
@@ -270,10 +250,8 @@ def _namespaces(text: str) -> tuple[str, ...]:
 
 
 def inject(environment: Any, context: RunContext) -> None:
-    """Give an `Environment` the context that its users take."""
     environment.run_context = context
 
 
 def context_of(environment: Any) -> RunContext | None:
-    """The context of an `Environment`, or None when none was injected."""
     return getattr(environment, "run_context", None)

@@ -1,4 +1,4 @@
-"""How long a thread was ready to run but had no core: on a busy machine its CPU share alone does not show it."""
+"""Reads how long a thread was ready to run but had no core, which its CPU share alone does not show."""
 
 from __future__ import annotations
 
@@ -6,12 +6,9 @@ from pathlib import Path
 
 
 def waited_s(thread: int) -> float | None:
-    """Seconds that a thread of this process has waited for a core since it started; None where the system does not say.
+    """Return the seconds that a thread of this process has waited for a core, or None where that is unavailable.
 
-    From the scheduler's own count, in ns: running, then waiting to run (Linux, ``Documentation/scheduler``).
-
-    Args:
-        thread: the system's number of the thread (`threading.get_native_id`).
+    ``thread`` is a `threading.get_native_id`. Linux's schedstat holds the ns spent running, then those spent waiting.
     """
     try:
         fields = Path(f"/proc/self/task/{thread}/schedstat").read_text(encoding="ascii").split()

@@ -3,7 +3,7 @@
 No method of Locust's runners is thread-safe. So commands go into a queue that a greenlet of the engine's thread empties
 when it is woken, and results come back through futures, callbacks on the engine's thread and frozen snapshots.
 
-Call `confman_tui.load.locust_setup.prepare` on the main thread first, before the screen starts.
+Call `prepare_locust` on the main thread first, before the TUI starts.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ class Engine:
     """Runs plans, one after another. Its methods may be called from any thread, and return at once."""
 
     def __init__(self, log_file: Path | None = None) -> None:
-        """``log_file`` takes what Locust logs; without one it is dropped. It never goes to stderr."""
+        """Locust's log goes to ``log_file``, or nowhere without one; never to stderr."""
         self._logs = LogCapture(log_file)
         self._board = TargetBoard()
         self._commands: deque[Callable[[], None]] = deque()
@@ -51,18 +51,15 @@ class Engine:
         self._lock = threading.Lock()
         self._closing = False
         self._run: Any = None
-        """The present `confman_tui.load.run.Run` or ``DistributedRun``; changed by the engine's thread only."""
+        """The current run, of any kind. Only the engine's thread changes this and the next two."""
         self._master: Master | None = None
-        """Holds the workers; changed by the engine's thread only."""
         self._locustfile: LocustfileRun | None = None
-        """Loaded for the next run; changed by the engine's thread only."""
         self._worker_wait = False
         self.on_trouble: Callable[[str], None] = lambda sentence: None
-        """Called at once, on the engine's thread, when a worker dies, is late or is refused, with a sentence."""
+        """Called with a message, on the engine's thread, as soon as a worker dies, is late or is refused."""
         self._failed: BaseException | None = None
 
     def start(self) -> None:
-        """Start the thread. Doing it again does nothing."""
         prepare()
         with self._lock:
             if self._thread is not None:
@@ -93,16 +90,15 @@ class Engine:
 
     @property
     def thread_id(self) -> int | None:
-        """The system's number of the engine's thread; None before `start`. Any thread."""
+        """The native ID of the engine's thread; None before `start`."""
         return self._thread.native_id if self._thread is not None else None
 
     def wait_for_workers(self, plan: WorkerPlan, *, on_wait: Callable[[WaitProgress], None]) -> Future[str]:
-        """Complete the workers: start the missing local ones and wait for the remote ones.
+        """Start the missing local workers and wait for the remote ones.
 
-        Runs whose plan asks for workers use them; they stay until others are asked for or the engine ends.
-        ``on_wait`` is called on the engine's thread some times a second while some are missing. `stop_run` ends the
-        wait. The future gives the address that workers join at, or ends with
-        `confman_tui.load.workers.plan.WorkerError`.
+        Workers stay until different ones are requested or the engine ends. ``on_wait`` is called on the engine's thread
+        several times a second, and `stop_run` ends the wait. The future gives the address at which workers join, or
+        raises `WorkerError`.
         """
         future: Future[str] = Future()
         future.set_running_or_notify_cancel()
@@ -120,12 +116,10 @@ class Engine:
         return future
 
     def stop_run(self, *, within_s: float | None = None) -> None:
-        """End the present run: start no new requests and wait for those in flight, at most until they time out.
+        """End the current run, if any: start no new requests, and wait for those in flight until they time out.
 
-        Samples go on meanwhile, and the run's future ends when all is over. Nothing happens when nothing runs.
-
-        Args:
-            within_s: seconds after which requests in flight are cut off. Those of workers are always waited for.
+        Samples continue meanwhile. Requests are cut off after ``within_s`` seconds, but those of workers are always
+        waited for.
         """
         self._post(partial(self._stop_all, within_s))
 
@@ -141,10 +135,10 @@ class Engine:
         nodes: tuple[str, ...] = (),
         others: Mapping[str, str] = NO_OTHERS,
     ) -> None:
-        """Set which node leads and which serve reads; in force from each user's next request on. One caller only.
+        """Set the leader and the nodes that serve reads, from each user's next request on. Allows one caller only.
 
-        ``nodes`` are the configured ones in the order in which users are handed out, the entry first; without them
-        that order is the one in which nodes were first seen. ``others``: see `Targets.others`.
+        ``nodes`` are the configured nodes in the order in which users are assigned, the endpoint first; the default is
+        the order in which they were first seen. For ``others``, see `Targets.others`.
         """
         before = self._board.current
         self._board.publish(leader, ready, nodes, others)
@@ -153,19 +147,18 @@ class Engine:
 
     @property
     def run_began(self) -> float | None:
-        """When the present run's first users started; None where none has begun. Any thread."""
+        """When the current run's first users started; None if no run has begun."""
         run = self._run
         began: float | None = run.began if run is not None else None
         return began
 
     def health(self) -> EngineHealth:
-        """The engine's present state."""
         run = self._run
         health: EngineHealth = run.health if run is not None else EngineHealth()
         return health
 
     def close(self, timeout_s: float) -> bool:
-        """Stop the present run as `stop_run` does and end the thread; False when it has not ended within the time."""
+        """Stop the current run as `stop_run` does and end the thread. Return False if that takes too long."""
         with self._lock:
             thread = self._thread
             self._closing = True
@@ -235,13 +228,12 @@ class Engine:
             self._locustfile.abort()
 
     def _send_targets(self) -> None:
-        """Pass the targets on to the workers, if the present run has any."""
         set_targets = getattr(self._run, "set_targets", None)
         if set_targets is not None:
             set_targets(self._board.current)
 
     def _is_free(self, future: Future[Any]) -> bool:
-        """Whether a run or a wait may begin; if not, ``future`` ends with the reason."""
+        """Return whether a run or a wait may begin; if not, fail ``future`` with the reason."""
         if self._closing:
             future.set_exception(EngineClosedError("the load engine has ended"))
         elif self._run is not None or self._worker_wait:
@@ -251,7 +243,7 @@ class Engine:
         return False
 
     def _master_for(self, plan: WorkerPlan) -> Master:
-        """The present master, if it has these workers; else a new one."""
+        """Return the current master if it has this plan, or else replace it with a new master."""
         from confman_tui.load.workers.master import Master
 
         if self._master is None or self._master.plan != plan:
@@ -306,7 +298,6 @@ class Engine:
         self._do(self._run.execute, future)
 
     def _do(self, work: Callable[[], Any], future: Future[Any]) -> None:
-        """Do something in a greenlet; the future gets its result."""
         import gevent
         from gevent.util import wrap_errors
 
@@ -324,7 +315,7 @@ class Engine:
     def _make_run(
         self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None
     ) -> Any:
-        """The run of a plan: on the engine's own thread, or in workers."""
+        """Return the object that runs the plan: on the engine's own thread, or in workers."""
         if plan.workload.locustfile:
             assert self._locustfile is not None, "load_locustfile comes first"
             self._locustfile.attach(plan, on_sample, observer)

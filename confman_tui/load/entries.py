@@ -1,4 +1,4 @@
-"""What a run's users ask for: seeded entries that they read, and new ones that they write."""
+"""Builds the reads of seeded keys and the writes of new keys."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.keyspace import weighted
 
 _MOST_BYTES = 32 * 1024 * 1024
-"""Bytes of values kept for comparison. Beyond that, only the beginning and the length of each value are compared."""
+"""The memory for expected values. Beyond it, only the beginning and the length of each value are compared."""
 _LEAST_BYTES = 64
 _TOKEN_DIGITS = 5
 
@@ -25,7 +25,6 @@ _next_token = random.SystemRandom().randrange(16**_TOKEN_DIGITS)
 
 
 def reads_of(plan: RunPlan) -> tuple[Read, ...]:
-    """The plan's keys, each to be read with the value that it was seeded with, if that is known."""
     system, size = SYSTEMS[plan.access.system], plan.seeded_bytes
     compared = max(_LEAST_BYTES, _MOST_BYTES // max(len(plan.keys), 1))
     return tuple(
@@ -39,7 +38,7 @@ def reads_of(plan: RunPlan) -> tuple[Read, ...]:
 
 
 def take_token(keys: Iterable[tuple[str, str]]) -> str:
-    """Five hex digits that no other run of this process has and no seeded key begins with."""
+    """Return five hex digits that no other run of this process uses and no seeded key begins with."""
     global _next_token
     seeded = {key[4 : 4 + _TOKEN_DIGITS] for _namespace, key in keys}
     while True:
@@ -54,20 +53,19 @@ class Mutation:
 
     kind: Kind
     outcome = WriteOutcome.ACKNOWLEDGED
-    """Its outcome unless it fails. Checking the response may change it."""
+    """The outcome unless the request fails. Checking the response may change it."""
     revision = 0
     started = 0.0
-    """When it was first sent; set by the user."""
+    """When the request was first sent; set by the user."""
 
     def __init__(self, namespace: str, key: str, request: Request, digest: int) -> None:
         self.namespace = namespace
         self.key = key
         self.request = request
         self.digest = digest
-        """See `Operation.value`; 0 where no history is recorded."""
 
     def is_in(self, body: bytes | None) -> bool:
-        """Whether the body of a 200 confirms it."""
+        """Return whether the body of a 200 response confirms the change."""
         raise NotImplementedError
 
 
@@ -77,18 +75,17 @@ class Write(Mutation):
     kind = Kind.PUT
 
     def __init__(self, namespace: str, unique: str, writer: Writer, value: bytes, digest: int) -> None:
-        """``value`` is encoded for the system."""
+        """``value`` is already encoded for the system."""
         path, body, self._proof = writer(unique, value)
         self._writer = writer
         super().__init__(namespace, f"key-{unique}", Request(writer.method, path, body, writer.headers), digest)
 
     def is_in(self, body: bytes | None) -> bool:
-        """Whether the body of a 200 confirms it."""
         return self._writer.is_done(body, self._proof)
 
 
 class WriteMaker:
-    """Makes writes with keys that were never used before, cheaply: see `confman_tui.load.payloads`."""
+    """Builds writes to keys that were never used before."""
 
     def __init__(self, plan: RunPlan, *, digests: bool) -> None:
         """``digests``: whether the writes are recorded in a ledger, which needs their digests."""
@@ -100,17 +97,15 @@ class WriteMaker:
         makers = [maker_of(plan.payload_kind, size) for size in sizes]
         draw = weighted(makers, sizes.values())
         self.payload = makers[0] if len(makers) == 1 else lambda digits: draw()(digits)
-        """Makes a value of one of the workload's sizes; see `confman_tui.load.payloads.Make`."""
+        """Makes a value of one of the workload's sizes."""
         self._encoded = system.encoded
         self._digests = digests
         self._same = self._value(b"") if plan.payload_kind is PayloadKind.SAME and len(sizes) == 1 else None
 
     def take_token(self, token: str) -> None:
-        """Begin the keys with these five hex digits; the caller makes sure that they are unique."""
         self._token = token
 
     def next(self) -> Write:
-        """The next write; namespaces take turns."""
         number = self._sequence
         self._sequence = number + 1
         unique = f"{self._token}{number:07x}"
@@ -118,11 +113,10 @@ class WriteMaker:
         return Write(namespace, unique, writer, *(self._same or self._value(unique.encode())))
 
     def next_value(self) -> tuple[bytes, int]:
-        """A value that no other write has, encoded, and its digest."""
+        """Return an encoded value that no other write has, and its digest."""
         self._sequence += 1
         return self._value(f"{self._token}{self._sequence:07x}".encode())
 
     def _value(self, digits: bytes) -> tuple[bytes, int]:
-        """A new value, encoded, and its digest."""
         value = self.payload(digits)
         return self._encoded(value), bytes_digest(value) if self._digests else 0

@@ -27,16 +27,14 @@ class Redirect(NamedTuple):
     """The redirect that a request followed."""
 
     node: str
-    """Where it led."""
     took_us: int
     start_time: float
-    """Of the request, in seconds since the epoch."""
+    """When the request began, in seconds since the epoch."""
     url: str
-    """Where the request was sent first."""
 
 
 class Exchange:
-    """Sends one user's requests, one at a time. Its attributes describe the latest one."""
+    """Sends one user's requests, one at a time, with redirects and logins. Attributes describe the latest request."""
 
     response: Response
     asked: Asked
@@ -48,7 +46,8 @@ class Exchange:
         accepts: Callable[[bytes], bool] | None = None,
         client: AnyClient | None = None,
     ) -> None:
-        """``accepts`` checks the body of each 200 instead of `Asked.is_in`. Without a ``client`` it makes a new one."""
+        """``check_body`` checks the body of each 200 instead of `PreparedRequest.is_in`. ``client`` defaults to a new
+        one."""
         self._shared = shared
         self._credentials = shared.credentials
         self._grpc = shared.plan.access.protocol == GRPC
@@ -59,15 +58,13 @@ class Exchange:
         self.close = self._client.close
         self._answer: Answer | None = None
         self.node = ""
-        """Base URL of the node that the request was sent to last."""
         self.redirect: Redirect | None = None
         self.redirect_us: int | None = None
         """How long it took until the request was redirected; None when it was not."""
         self.body_bytes = 0
-        """Of the response."""
 
     def send(self, node: str, asked: Asked, limit_s: float = inf) -> RequestFailure | None:
-        """Send a request to a node; how it failed, None if it did not. ``limit_s`` can shorten its timeout."""
+        """Send a request, and return its failure or None. ``limit_s`` can shorten the timeout."""
         self.node, self.asked, self.redirect, self.redirect_us = node, asked, None, None
         try:
             failure = self._invoke(asked, limit_s if limit_s < self._timeout_s else self._timeout_s)
@@ -134,7 +131,7 @@ class _Ping(NamedTuple):
 
 
 def ping(shared: RunContext, options: ClientOptions, node: str) -> bool:
-    """Whether a node responds at all, on a new connection."""
+    """Return whether a node responds at all, on a new connection."""
     exchange = Exchange(shared, options)
     try:
         failure = exchange.send(node, _Ping(shared.credentials.system.status_request))

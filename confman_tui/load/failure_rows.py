@@ -1,4 +1,4 @@
-"""How the failures of a run are listed: a row for each cause, or for each text where the cause alone says little."""
+"""Groups a run's failures into table rows: one per cause, or one per text where the cause alone says little."""
 
 from __future__ import annotations
 
@@ -8,17 +8,10 @@ from collections.abc import Mapping
 from confman_tui.load.run_model import CAUSE_WORDS, Cause
 
 _MOST_TEXTS = 5
-"""Rows for one cause, before the rest is summed up."""
 _STATUS = re.compile(r"\d{3} from ")
 
 
 def failure_rows(failed: Mapping[Cause, int], texts: Mapping[str, int]) -> list[tuple[str, int]]:
-    """What failed requests met, with their numbers, in the order of the causes.
-
-    Args:
-        failed: requests by cause.
-        texts: the same by their texts (`RunOutcome.error_texts`); empty where they are not known.
-    """
     rows = []
     for cause, count in sorted(failed.items(), key=lambda item: list(Cause).index(item[0])):
         if cause in (Cause.ERROR_STATUS, Cause.THIS_MACHINE, Cause.OTHER):

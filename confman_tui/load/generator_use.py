@@ -1,4 +1,4 @@
-"""What the generator and its machine used over a run: CPU, waits and delays, as mean and maximum over time. Pure."""
+"""Summarizes the load generator's resource use over a run: mean and maximum of CPU, CPU wait and event-loop lag."""
 
 from __future__ import annotations
 
@@ -14,10 +14,9 @@ _LEAST_S = 0.2
 
 @dataclass(frozen=True, slots=True)
 class Used:
-    """A gauge over a run, the warm-up left out."""
+    """A gauge's time-weighted mean and its maximum over a run, without the warm-up."""
 
     mean: float
-    """Over time."""
     max: float
 
 
@@ -26,11 +25,8 @@ class GeneratorUse:
     """What the generator and its machine used over a run. CPU of single threads and processes in cores."""
 
     gauges: Mapping[str, Used]
-    """By the names of `gauges_of`; gauges without any value are left out."""
     worker_cpu: Mapping[str, Used] = field(default_factory=dict)
-    """By the worker's name."""
     node_cpu: Mapping[str, Used] = field(default_factory=dict)
-    """By the node's base URL."""
 
 
 GAUGES = (
@@ -46,12 +42,11 @@ GAUGES = (
     "in_flight",
     "oldest_in_flight_s",
 )
-"""Names of the gauges, as they stand in files. ``machine_cpu`` is a share of all cores, the waits are of time; the
-other CPU figures are in cores."""
+"""The gauges' names in files. ``machine_cpu`` is a share of all cores, other CPU gauges are in cores, and waits are
+shares of time."""
 
 
 def gauges_of(sample: SecondSample, watched: GeneratorSample | None) -> dict[str, float | None]:
-    """The gauges of one second, by the names of `GAUGES`; None where one is not known."""
     screen = watched.screen_lag_s if watched is not None else None
     return {
         "engine_cpu": sample.engine_cpu,
@@ -92,7 +87,6 @@ class UseTotals:
         self._empty = True
 
     def add(self, sample: SecondSample, watched: GeneratorSample | None) -> None:
-        """Take the next second; those of the warm-up do not count."""
         seconds = sample.end - sample.start
         if sample.warmup or seconds <= 0 or (seconds < _LEAST_S and not self._empty):
             return
@@ -103,7 +97,7 @@ class UseTotals:
             self._nodes.add(watched.node_cpu, seconds)
 
     def use(self) -> GeneratorUse | None:
-        """Of all seconds so far; None when there was none."""
+        """Return the generator's resource use so far, or None before the first sample."""
         if self._empty:
             return None
         return GeneratorUse(self._gauges.used(), self._workers.used(), self._nodes.used())

@@ -25,7 +25,8 @@ class _GrpcConnection(Connection):
         self._most_bytes = options.most_bytes
         self._channel = Channel(self._most_bytes)
         self._routes: dict[tuple[str, int, int], tuple[Route, object]] = {}
-        """By path and the ids of the header mappings, which are kept so that the ids stay theirs."""
+        """Routes by path and by the ids of the header mappings, which are referenced so that their ids aren't
+        reused."""
 
     def ask(self, request: Request, identity: Mapping[str, str], deadline: float) -> Answer:
         _, path, body, headers = request
@@ -77,20 +78,18 @@ class _GrpcConnection(Connection):
 
 
 class GrpcClient:
-    """Takes the place of `confman_tui.load.http_client.Client`."""
+    """Sends one user's requests over gRPC, one at a time."""
 
     def __init__(self, options: ClientOptions) -> None:
         self._options = replace(options, tls=lambda: http2_context(options.tls()))
         self._connections: dict[str, _GrpcConnection] = {}
 
     def ask(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> Answer:
-        """Send a request once and read its response. Raises OSError or GrpcError."""
         connection = self._connections.get(node)
         if connection is None:
             connection = self._connections[node] = _GrpcConnection(node, self._options)
         return connection.ask(request, identity, deadline)
 
     def close(self) -> None:
-        """Close all connections."""
         for connection in self._connections.values():
             connection.close()

@@ -1,4 +1,4 @@
-"""The latencies of a whole run, counted: their percentiles, and the HdrHistogram that the files hold."""
+"""Counts a run's latencies in histogram buckets, for percentiles and for the HdrHistogram in the result files."""
 
 from __future__ import annotations
 
@@ -21,27 +21,26 @@ _EXACT_BELOW_US = 2_048
 
 
 class LatencyCounts:
-    """A run's latencies: how often each slot of an HdrHistogram occurred, at most 17,000 of them up to 60 s.
+    """A run's latencies, counted per HdrHistogram bucket: at most 17,000 buckets up to 60 s.
 
     Recording each latency in an HdrHistogram, which is pure Python, takes forty times as long as counting and would
-    hold up the users for tens of milliseconds at each second's end. The histogram is made when it is asked for.
+    hold up the users for tens of milliseconds at each second's end. The histogram is built on demand.
     """
 
     __slots__ = ("_counts", "_greatest", "_total")
 
     def __init__(self) -> None:
         self._counts: Counter[int] = Counter()
-        """By the least value of each slot."""
+        """Counts by the lowest value of each bucket."""
         self._total = 0
         self._greatest = 0
 
     def add(self, more: Mapping[int, int]) -> None:
-        """Count all values of ``more``."""
         if not more:
             return
         self._total += sum(more.values())
         self._greatest = max(self._greatest, max(more))
-        # as _shift, in line: this holds up the users at each second's end
+        # _bucket_width_log2, inlined: this loop holds up the users at each second's end
         counts, bits = self._counts, _EXACT_BELOW_US.bit_length() - 1
         held = counts.get
         for value, count in more.items():
@@ -54,17 +53,15 @@ class LatencyCounts:
 
     @property
     def total(self) -> int:
-        """How many values were counted."""
         return self._total
 
     @property
     def greatest(self) -> int | None:
-        """The greatest value, exactly; None when there was none."""
+        """The exact maximum; None if nothing was counted."""
         return self._greatest if self._total else None
 
     @classmethod
     def merged(cls, *parts: LatencyCounts) -> LatencyCounts:
-        """All values of several counts."""
         whole = cls()
         for part in parts:
             whole._total += part._total
@@ -73,33 +70,28 @@ class LatencyCounts:
         return whole
 
     def nearest_ranks(self, percents: Iterable[float]) -> list[int]:
-        """Percentiles by the nearest-rank method (`confman_tui.core.percentiles`): the greatest value of the slot in
-        which the one at that rank lies, never more than the greatest that occurred. ValueError without any value."""
+        """Return nearest-rank percentiles: each bucket's upper bound, capped at the maximum. Raises ValueError if
+        empty."""
         found = nearest_ranks(self._counts, percents)
         return [min(slot + (1 << _shift(slot)) - 1, self._greatest) for slot in found]
 
     def histogram(self) -> HdrHistogram:
-        """All values so far, in an HdrHistogram of 1 µs to 60 s with 3 digits; greater ones count as 60 s."""
         return histogram_of(self._counts)
 
 
 def _shift(value: int) -> int:
-    """The slot that a value falls into is 2 to the power of this wide, and begins at a multiple of its width.
+    """Return log2 of the width of the value's bucket, which begins at a multiple of that width.
 
-    A histogram from 1 with 3 digits has a slot for each value below 2,048, and 1,024 for each doubling from there on
+    A histogram from 1 with 3 digits has a bucket for each value below 2,048, and 1,024 for each doubling from there on
     (HdrHistogram: the sub-buckets' count is the power of two that reaches 2 × 10 ** digits).
     """
     return max(0, value.bit_length() - _EXACT_BELOW_US.bit_length() + 1)
 
 
 def histogram_of(latencies: Mapping[int, int]) -> HdrHistogram:
-    """An HdrHistogram of 1 µs to 60 s with 3 digits; greater values count as 60 s.
+    """Build an HdrHistogram (1 µs to 60 s, 3 digits) from counts by latency in µs; greater values count as 60 s.
 
-    Its slots are filled here, with one step for each value that occurred: HdrHistogram's own way of recording takes
-    several calls of Python for each.
-
-    Args:
-        latencies: How many took each number of µs.
+    The buckets are filled directly, since HdrHistogram's own recording takes several Python calls per value.
     """
     whole = HdrHistogram(LOWEST_US, HIGHEST_US, DIGITS)
     if not latencies:
@@ -112,7 +104,7 @@ def histogram_of(latencies: Mapping[int, int]) -> HdrHistogram:
             if value > HIGHEST_US:
                 value = HIGHEST_US
             shift = value.bit_length() - bits
-            # each doubling has half as many slots as there are values below the first
+            # each doubling has half as many buckets as there are values below the first
             counts[shift * half + (value >> shift)] += count
     whole.total_count = sum(latencies.values())
     whole.min_value = min(max(min(latencies), LOWEST_US), HIGHEST_US)
@@ -121,8 +113,7 @@ def histogram_of(latencies: Mapping[int, int]) -> HdrHistogram:
 
 
 def percentiles_us(counts: LatencyCounts, percents: Iterable[float]) -> Mapping[float, int | None]:
-    """Percentiles of a run by the nearest-rank method: at most 0.1 % above the value at that rank, which lies in the
-    same slot, and never above the greatest. All None when nothing was counted.
+    """Return nearest-rank percentiles, at most 0.1 % too high and never above the maximum; all None if empty.
 
     HdrHistogram's own method takes the rank ``max(1, round(percent / 100 * n))``, which may be one less.
     """
@@ -133,19 +124,17 @@ def percentiles_us(counts: LatencyCounts, percents: Iterable[float]) -> Mapping[
 
 
 def encode(histogram: HdrHistogram) -> str:
-    """The V2 encoding in base64, as every HdrHistogram tool reads it."""
+    """Return the V2 encoding in base64, which every HdrHistogram tool reads."""
     encoded: bytes | str = histogram.encode()
     return encoded.decode("ascii") if isinstance(encoded, bytes) else encoded
 
 
 def decode(text: str) -> HdrHistogram:
-    """The histogram behind `encode`'s text."""
     return HdrHistogram.decode(text)
 
 
 def slots_of(text: str) -> dict[int, int]:
-    """How often each slot of the histogram behind `encode`'s text occurred, by the greatest value of the slot, in µs,
-    in order. `nearest_ranks` of it are the run's percentiles, to within the slot."""
+    """Return an encoded histogram's counts by each bucket's upper bound in µs, in ascending order."""
     return {
         int(step.value_iterated_to): int(step.count_added_in_this_iter_step)
         for step in decode(text).get_recorded_iterator()

@@ -37,15 +37,13 @@ class Answer:
         self.status_code = status_code
         self.content = content
         self.fields = fields
-        """Headers by lower-case name. Line breaks separate the values of a repeated one."""
 
     def header(self, name: bytes) -> str:
-        """A header by its lower-case name; empty when there is none, or more than one."""
+        """Return a header by its lower-case name; empty if it is missing or repeated."""
         value = self.fields.get(name, b"")
         return "" if b"\n" in value else value.decode("latin-1").strip()
 
     def headers(self) -> list[tuple[str, str]]:
-        """All headers."""
         return [
             (name.decode("latin-1"), value)
             for name, values in self.fields.items()
@@ -54,7 +52,7 @@ class Answer:
 
 
 class _HttpConnection(Connection):
-    """The ``on_`` methods are called by httptools' parser."""
+    """An HTTP/1.1 connection to one node. httptools' parser calls the ``on_`` methods."""
 
     def __init__(self, node: str, options: ClientOptions) -> None:
         super().__init__(node, options)
@@ -142,19 +140,13 @@ class Client:
         self._options = options
         self._connections: dict[str, _HttpConnection] = {}
         self._lines: dict[tuple[int, int], tuple[bytes, object]] = {}
-        """Header lines by the ids of the mappings they were made from, which are kept so that the ids stay theirs."""
+        """Encoded headers by the ids of their source mappings, which are referenced so that their ids aren't reused."""
 
     def ask(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> Answer:
-        """Send a request once and read its response.
+        """Send a request once to a base URL and read its response by ``deadline`` (`time.perf_counter`).
 
-        Args:
-            node: base URL.
-            request: what is sent.
-            identity: the headers with the API key or the token.
-            deadline: when the response must be complete, on the clock `time.perf_counter`.
-
-        Raises:
-            OSError, HTTPParseError: there was no response within the bounds. The connection is closed.
+        ``identity`` holds the headers with the API key or token. Raises OSError or HTTPParseError, and closes the
+        connection, if no response arrives within the limits.
         """
         connection = self._connections.get(node)
         if connection is None:
@@ -173,6 +165,5 @@ class Client:
         return lines
 
     def close(self) -> None:
-        """Close all connections."""
         for connection in self._connections.values():
             connection.close()

@@ -1,4 +1,4 @@
-"""The requests on a workload's own keys: get, overwrite, delete and list."""
+"""Builds the requests on a workload's own keys: get, overwrite, delete and list."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from confman_tui.workloads.keyspace import KeySpace, key_chooser
 
 
 class KeyCalls:
-    """Makes the requests of one process. A missing key is a failure unless the workload deletes keys."""
+    """Builds one process's key requests. A missing key is a failure unless the workload deletes keys."""
 
     def __init__(self, plan: RunPlan, keys: KeySpace, writes: WriteMaker) -> None:
         self._system = SYSTEMS[plan.access.system]
@@ -25,21 +25,18 @@ class KeyCalls:
         self._writers = {namespace: self._system.writer(namespace, "") for namespace in keys.namespaces}
 
     def get(self) -> Read | _OptionalRead:
-        """Read a key."""
         read = self._system.read(*self._keys.key(self._choose()), consistency=self._consistency)
         return _OptionalRead(read) if self._deletes else read
 
     def overwrite(self) -> Mutation:
-        """Write a value that no other write has, so that verification can tell which one a key holds."""
+        """Return a write of a unique value, so that verification can tell which write a key holds."""
         namespace, key = self._keys.key(self._choose())
         return _Overwrite(namespace, key, self._writers[namespace], *self._writes.next_value())
 
     def delete(self) -> Mutation:
-        """Delete a key; a later overwrite creates it again."""
         return _Delete(self._system, *self._keys.key(self._choose()))
 
     def list(self) -> _List:
-        """Read the listed keys with their values."""
         keys = self._keys
         counts = range(0 if self._deletes else keys.listed, keys.listed + 1)
         return _List(self._system.entries(keys.namespaces.listed), keys, counts)
@@ -92,7 +89,7 @@ class _Delete(Mutation):
 
 
 class _List:
-    """A list that must hold a plausible number of this run's keys."""
+    """A list request whose response must hold a plausible number of this run's keys."""
 
     def __init__(self, listing: Listing[Entry], keys: KeySpace, counts: range) -> None:
         assert listing.request is not None

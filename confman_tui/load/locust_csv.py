@@ -1,7 +1,7 @@
-"""Locust's four CSV files of one run, by Locust's own writer: each appears complete or not at all.
+"""Writes Locust's four CSV files of one run with Locust's own writer, so that each is complete or absent.
 
-They are written under temporary names in the same folder and take their real names when the run is over, so a full
-disk, a folder that vanishes or a kill leaves an earlier run's files as they were.
+They are written under temporary names in the same folder and renamed when the run is over, so a full disk, a folder
+that vanishes or a kill leaves an earlier run's files as they were.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class CsvFiles:
         self._temporary = prefix.parent / f".{prefix.name}.{os.getpid()}.part"
         self._writer: Any = None
         self.error = ""
-        """One sentence, empty while all is well."""
+        """Why the files could not be written; empty without an error."""
         _sweep(prefix)
         try:
             self._writer = StatsCSVFileWriter(
@@ -41,7 +41,6 @@ class CsvFiles:
             self._fail(error)
 
     def write_each_second(self) -> None:
-        """Locust's own loop; runs in a greenlet from before the users start until it is killed."""
         if self._writer is None:
             return
         try:
@@ -82,7 +81,6 @@ class CsvFiles:
         return final
 
     def discard(self) -> None:
-        """Close and remove what is unfinished."""
         writer, self._writer = self._writer, None
         if writer is not None:
             for handle in (
@@ -104,7 +102,6 @@ class CsvFiles:
 
 
 def _sweep(prefix: Path) -> None:
-    """Remove what a run of this name left unfinished when its process was killed."""
     with contextlib.suppress(OSError):
         for path in prefix.parent.iterdir():
             match = re.fullmatch(rf"\.{re.escape(prefix.name)}\.(\d+)\.part(?:{'|'.join(SUFFIXES)})", path.name)

@@ -1,4 +1,4 @@
-"""What reaches into Locust's private names. Written for Locust 2.47; each entry says what would make it unnecessary."""
+"""All uses of Locust's private names. Written for Locust 2.47; each function says what would make it unnecessary."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from locust.user.task import LOCUST_STATE_STOPPING
 
 
 def has_begun(user: Any) -> bool:
-    """Whether a user's greenlet has begun to run tasks. Unnecessary once Locust shows a user's state."""
+    """Return whether a user's greenlet has begun to run tasks. Unnecessary once Locust exposes a user's state."""
     return user._state is not None
 
 
@@ -34,7 +34,7 @@ def write_history_rows(writer: Any, at: float) -> None:
 
 
 def custom_arguments(events: Any) -> list[str]:
-    """The flags that a locustfile adds to Locust's command line. Unnecessary once a parser can list its arguments."""
+    """Return the flags that a locustfile adds to Locust's command line. Unnecessary once a parser can list them."""
     parser = argument_parser.get_empty_argument_parser(default_config_files=[])
     known = len(parser._actions)
     events.init_command_line_parser.fire(parser=parser)
@@ -47,8 +47,8 @@ def send_stats(worker: Any) -> None:
 
 
 def users_dispatcher(master: Any) -> Any:
-    """The dispatcher that assigns a master's users to its workers; None before a run. Unnecessary once a worker that is
-    lost can be taken out through a public method of `MasterRunner`."""
+    """Return the dispatcher that assigns users to workers, or None before a run. Unnecessary once `MasterRunner` has a
+    public way to remove a lost worker."""
     return master._users_dispatcher
 
 

@@ -1,4 +1,4 @@
-"""Keeps what Locust and gevent log away from stderr, where it would tear the screen."""
+"""Keeps the log output of Locust and gevent off stderr, where it would corrupt the TUI."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ class LogCapture:
         self._handler: logging.Handler | None = None
 
     def install(self) -> None:
-        """Begin. Without a file, or when it can't be opened, records are dropped."""
+        """Start capturing. Without a file, or when the file can't be opened, records are dropped."""
         if self._handler is not None:
             return
         handler: logging.Handler = logging.NullHandler()
@@ -30,14 +30,12 @@ class LogCapture:
         logging.getLogger().addHandler(handler)
 
     def remove(self) -> None:
-        """End, and close the file."""
         if self._handler is not None:
             logging.getLogger().removeHandler(self._handler)
             self._handler.close()
             self._handler = None
 
     def stream(self) -> LogStream:
-        """A text stream for tracebacks that writes to the log."""
         return LogStream()
 
 
@@ -45,7 +43,6 @@ class LogStream:
     """A text stream whose lines are log records."""
 
     def write(self, text: str) -> None:
-        """Log what is not blank."""
         if text.strip():
             logging.getLogger(__name__).error("%s", text.rstrip())
 

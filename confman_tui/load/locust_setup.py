@@ -1,6 +1,6 @@
-"""Imports Locust as this program needs it, once for each process that makes load.
+"""Imports Locust as this program needs it, once for each process that generates load.
 
-Call `prepare` on the main thread, before the screen starts: importing Locust replaces the handler of SIGWINCH.
+Call `prepare_locust` on the main thread, before the TUI starts: importing Locust replaces the SIGWINCH handler.
 """
 
 from __future__ import annotations
@@ -53,9 +53,9 @@ class _NoCas:
 
 @contextlib.contextmanager
 def _only_what_is_used() -> Iterator[None]:
-    """Within this context, Locust is imported without its web pages, which import Flask, and without the CAs of its
-    `HttpUser`, which is not used here. The two take as long as the rest of Locust. Unnecessary once Locust loads them
-    on demand.
+    """Keep Locust from importing its web UI (Flask) and from loading the CAs of its `HttpUser`, both unused here.
+
+    The two take as long as the rest of Locust. Unnecessary once Locust loads them on demand.
     """
     if "locust" in sys.modules:
         yield

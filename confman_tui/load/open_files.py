@@ -1,4 +1,4 @@
-"""The limit of open files: each user holds one connection to every node that it has sent requests to."""
+"""Raises the open-file limit for a run: each user holds one connection to every node that it has sent requests to."""
 
 from __future__ import annotations
 
@@ -7,19 +7,13 @@ import resource
 from confman_tui.core.errors import UsageError
 
 RESERVE = 256
-"""What a process that makes load has open beside the connections of its users."""
+"""The files that a load-generating process has open besides its users' connections."""
 
 
 def allow(users: int, nodes: int, processes: int = 1) -> None:
-    """Raise this process's soft limit to what a run needs; processes that it starts from then on inherit it.
+    """Raise this process's soft limit to what a run needs; processes that it starts afterwards inherit the limit.
 
-    Args:
-        users: of the whole run.
-        nodes: how many nodes a user may have a connection to.
-        processes: how many share the users.
-
-    Raises:
-        UsageError: even one connection for each user is more than the hard limit allows.
+    ``users`` are shared by ``processes``. Raises UsageError if the hard limit doesn't allow one connection per user.
     """
     each = -(-users // max(processes, 1))
     least, wanted = each + RESERVE, each * max(nodes, 1) + RESERVE

@@ -1,6 +1,6 @@
-"""The values that a run writes, by kind: of exactly the length asked for, and cheap, since each request makes one.
+"""Generates the values that a run writes: of exactly the requested length, and cheaply, as each write needs one.
 
-Per value of 1 KB, random text costs some 3 µs with its digest, JSON some 10 µs, the same value for all nothing.
+Per value of 1 KB, random text costs some 3 µs with its digest, JSON some 10 µs, and a constant value nothing.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ Make = Callable[[bytes], bytes]
 
 
 def maker_of(kind: PayloadKind, size_bytes: int) -> Make:
-    """A function that makes values of this kind and length in bytes.
+    """Return a function that makes values of this kind and length.
 
     Each value contains the digits it is given, or as many of them as fit: JSON at the beginning, other values at the
     end. Where JSON would not fit, the value is random text.
@@ -43,13 +43,12 @@ def maker_of(kind: PayloadKind, size_bytes: int) -> Make:
 
 
 def _random_text(size: int) -> bytes:
-    """Text of the base64 alphabet."""
     count = size * 3 // 4 + 1
     return b2a_base64(_BITS.getrandbits(8 * count).to_bytes(count, "little"), newline=False)[:size]
 
 
 def _configuration(digits: bytes, size: int) -> bytes:
-    """A JSON object such as a service's configuration; whole, so that a server that parses it finds no fault."""
+    """Return a JSON object like a service's configuration. It is valid, in case a server parses it."""
     parts = [f'{{"revision":"{digits.decode()}","backends":[']
     left = size - len(parts[0]) - len(_CHECKSUM) - len(_END)
     while True:

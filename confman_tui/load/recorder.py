@@ -1,7 +1,7 @@
-"""Counts the requests of one process's users, and gives one `SecondCounts` per second.
+"""Counts the requests of one process's users, and produces one `SecondCounts` per second.
 
-Each latency is counted as soon as its request ends, so that nothing is left to do at a second's end that would hold up
-the users. What a second's figures are, `confman_tui.load.totals` computes, in whichever process the totals are kept.
+Each latency is counted as soon as its request ends, so that no work at a second's end holds up the users. `RunTotals`
+computes the metrics from these counts, possibly in another process.
 """
 
 from __future__ import annotations
@@ -19,36 +19,31 @@ _KINDS = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.item
 
 
 class UsersState(Protocol):
-    """What a second reports besides the requests that ended in it; see `confman_tui.load.context.RunContext`."""
+    """The state of the users that goes into each second's counts; implemented by `RunContext`."""
 
     in_flight: dict[int, float]
     stalls: StallMeter
     schedule: Schedule | None
 
-    def oldest_s(self, at: float) -> float:
-        """Return the age of the oldest request in flight, or 0."""
+    def oldest_s(self, at: float) -> float: ...
 
 
 class Recorder:
-    """Listens to one environment's request events; used on the thread that runs the users."""
+    """Counts the request events of one Locust environment. Used on the thread that runs the users."""
 
     def __init__(self, started: float) -> None:
         self._second = SecondCounts(started, started)
-        """What ended since the last `cut`."""
         self._reads_ok = 0
-        """How many reads of the present second succeeded and failed."""
         self._reads_failed = 0
         self._marked = (started, 0, 0)
         """When reads were last marked, and how many of this second had succeeded and failed by then."""
 
     @property
     def second_start(self) -> float:
-        """When the present second began."""
         return self._second.start
 
     @property
     def pending(self) -> int:
-        """Requests that ended since the last `cut`."""
         return self._second.requests
 
     def on_request(
@@ -61,9 +56,11 @@ class Recorder:
         redirect_us: int | None = None,
         **_: Any,
     ) -> None:
-        """Locust's ``events.request``: ``response_time`` is in milliseconds, with fractions. In an open loop
-        ``late_us`` is how much later than due it began, which counts as latency too. ``node`` is where it was sent
-        first, ``redirect_us`` how long it took until it was redirected from there; None when it was not."""
+        """Count one of Locust's request events; ``response_time`` is in ms.
+
+        ``late_us`` is how long after its due time an open loop's request began, which counts as latency. ``node`` is
+        where the request was sent first, and ``redirect_us`` the time until it was redirected (None: it was not).
+        """
         second = self._second
         sent = second.by_node.get(node)
         if sent is None:
@@ -90,12 +87,12 @@ class Recorder:
             second.redirected += 1
         counts.failed += 1
         if kind in READ_KINDS:
-            # what never left this machine says nothing of how an election went
+            # a request that never left this machine says nothing about an election
             self._reads_failed += failure.cause not in OWN_CAUSES
         add_up(second.failures, {(kind, failure.cause, failure.text): 1})
 
     def mark(self, at: float) -> None:
-        """Note how many reads ended since the last mark: an election needs to know it more finely than by seconds."""
+        """Record how many reads ended since the last mark: elections need a finer resolution than seconds."""
         since, ok, failed = self._marked
         self._marked = (at, self._reads_ok, self._reads_failed)
         more_ok, more_failed = self._reads_ok - ok, self._reads_failed - failed
@@ -112,7 +109,7 @@ class Recorder:
         engine_cpu: float = 0.0,
         hub_lag_s: float = 0.0,
     ) -> SecondCounts:
-        """Close the present second at ``at`` and begin the next. It covers what ended since the last call."""
+        """Return the counts of the current second, which ends at ``at``, and begin the next."""
         self.mark(at)
         self._marked, self._reads_ok, self._reads_failed = (at, 0, 0), 0, 0
         second, self._second = self._second, SecondCounts(at, at)

@@ -18,7 +18,7 @@ else:
 
 
 class Response(FastResponse):
-    """As in Locust, a request without a response has status 0, and neither headers nor content."""
+    """A `FastResponse` over our own client's response. Without a response, the status is 0 and there is no content."""
 
     status_code = 0
     content: bytes | None = None
@@ -36,12 +36,10 @@ class Response(FastResponse):
 
     @cached_property
     def headers(self) -> Any:
-        """Case-insensitive."""
         return None if self._answer is None else Headers(self._answer.headers())
 
     @cached_property
     def request(self) -> Any:
-        """As it was sent last."""
         from locust.contrib.fasthttp import FastRequest
 
         node, (method, path, body, headers), identity = self._sent
@@ -49,7 +47,6 @@ class Response(FastResponse):
 
     @property
     def ok(self) -> bool:
-        """Whether there is a response, with a status below 400."""
         return 0 < self.status_code < 400
 
     def __len__(self) -> int:
@@ -59,8 +56,7 @@ class Response(FastResponse):
         return self._answer is not None
 
     def read(self, n: int | None = None) -> bytes:
-        """The body."""
         return (self.content or b"")[:n]
 
     def release(self) -> None:
-        """Nothing to release: the body has been read."""
+        """Do nothing: the body has already been read."""

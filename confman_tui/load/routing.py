@@ -23,7 +23,7 @@ PING_EVERY_S = 1.0
 
 
 class Balancer:
-    """Shared by the users of one process."""
+    """A client-side load balancer, shared by the users of one process."""
 
     def __init__(self, routing: Routing, keepalive_s: float, clock: Clock = now) -> None:
         self._pinned = routing is Routing.PINNED
@@ -36,7 +36,7 @@ class Balancer:
         self._pings = Group()
 
     def choose(self, targets: Targets, user: int) -> str | None:
-        """The node for the user's next request: a `Route` that reads only `Targets.nodes`."""
+        """Return the node for the user's next request. This is a `Route` that reads only `Targets.nodes`."""
         nodes = targets.nodes
         if self._drop_at:
             at = self._clock()
@@ -51,16 +51,15 @@ class Balancer:
         return self._homes[user]
 
     def would_use(self, targets: Targets, user: int, node: str) -> bool:
-        """Whether the user's retries would reach this node."""
         return not self._pinned or self.choose(targets, user) == node
 
     def time_left_s(self, node: str) -> float:
-        """Time until this node's keep-alive fails, which ends the requests in flight too."""
+        """Return the time until this node's keep-alive fails, which also ends the requests in flight."""
         left_s = self._drop_at.get(node, inf) - self._clock()
         return left_s if left_s > 0 else inf
 
     def failed(self, node: str, cause: Cause, sent: float, ping: Callable[[str], bool]) -> None:
-        """A request failed. ``ping`` blocks, and returns whether a node responded."""
+        """Drop a node that did not respond, and ping it until it is back. ``ping`` blocks, and returns success."""
         if cause not in NO_RESPONSE:
             return
         if node not in self._drop_at:
@@ -69,7 +68,6 @@ class Balancer:
         self._drop_at[node] = min(drop_at, self._drop_at.get(node, inf))
 
     def stop(self) -> None:
-        """End the pings."""
         self._pings.kill(block=False)
 
     def _ping_until_back(self, node: str, ping: Callable[[str], bool]) -> None:

@@ -33,23 +33,26 @@ LONGEST_REQUEST_S = CONNECTION_TIMEOUT_S + REQUEST_TIMEOUT_S
 """Default limit of a request that is not redirected. A stop waits this long, plus `GRACE_S`."""
 SHORTEST_SAMPLE_S = 0.001
 _SPAWN_RATE = 5000
-"""Users made per second at most: each takes some 30 µs of the hub's time."""
+"""In users per second: creating a user takes some 30 µs of the hub's time."""
 _TAIL_S = 0.25
 """How much longer a run's last second may be, to include requests that end just after it."""
 
 
 def longest_request_s(plan: RunPlan) -> float:
-    """The plan's limit of a request that is not redirected. The run's end waits this long, plus `GRACE_S`; an early
-    stop waits no longer than the default limit."""
+    """Return the plan's time limit for a request that is not redirected.
+
+    The run's end waits this long, plus `STOP_GRACE_S`; an early stop waits no longer than the default limit.
+    """
     return CONNECTION_TIMEOUT_S + plan.request_timeout_s
 
 
 class EngineDefect(RuntimeError):
-    """A defect in the engine itself: the run's figures can't be trusted."""
+    """A bug in the engine itself: the run's metrics can't be trusted."""
 
 
 class Run:
-    """One run. `execute` is called once, in a greenlet; `stop` and `set_rate` from other greenlets of that thread."""
+    """A load run in this process. `execute` is called once, in a greenlet; other methods from greenlets of its
+    thread."""
 
     def __init__(
         self,
@@ -62,7 +65,7 @@ class Run:
         self._on_sample = on_sample
         self._context = context.RunContext(plan, board, observer)
         self._settle: Callable[[], None] | None = getattr(observer, "settle", None)
-        """Called several times a second, for the log of writes."""
+        """The observer's ``settle``, if it has one; called several times a second."""
         self._end = Event()
         self._stopped_early = False
         self._cut_off_s = inf
@@ -73,7 +76,6 @@ class Run:
         self._runner: Any = None
         self._lag_s = 0.0
         self._late_s = late_write_s(None)
-        """A request that has been in flight for longer is reported as trouble."""
         self._users = plan.users
         self._cpu_then = 0.0
         self.began: float | None = None
@@ -81,7 +83,7 @@ class Run:
 
     @property
     def health(self) -> EngineHealth:
-        """Any thread."""
+        """The run's current state; safe to read from any thread."""
         return EngineHealth(self.began is not None, self._context.stopping, self._users, len(self._context.in_flight))
 
     def stop(self, within_s: float | None = None) -> None:
@@ -92,15 +94,10 @@ class Run:
         self._end.set()
 
     def set_rate(self, rate: float) -> None:
-        """Change an open loop's pace from now on; nothing happens in a closed loop."""
         self._context.set_rate(rate)
 
     def execute(self) -> RunOutcome:
-        """Run it to its end.
-
-        Raises:
-            BaseException: what broke in a greenlet of the run, or in the caller's ``on_sample`` or observer.
-        """
+        """Run to the end. Re-raises an error from a greenlet of the run, from ``on_sample`` or from the observer."""
         plan = self._plan
         environment: Any = Environment(
             user_classes=[user_class(plan.write_share)],
@@ -150,7 +147,7 @@ class Run:
                 self._runner = None
 
     def _finish(self, environment: Any, sampling: list[Any]) -> RunOutcome:
-        """Let the requests in flight end, end the users, take the last sample, and give the totals."""
+        """Wait for the requests in flight, stop the users, take the last sample, and return the totals."""
         runner, recorder, totals = self._runner, self._recorder, self._totals
         assert recorder is not None
         assert totals is not None
@@ -251,16 +248,14 @@ class Run:
 
 
 def spawn_rate(count: int) -> int:
-    """How many users Locust makes a second of ``count``: all, within `_SPAWN_RATE`."""
+    """Return the users to start per second: all ``count`` at once, up to `_MAX_SPAWN_RATE`."""
     return min(max(count, 1), _SPAWN_RATE)
 
 
 USER_CLASSES = (users.WriteUser, users.MixedUser, users.ReadUser)
-"""The classes that `user_class` chooses from."""
 
 
 def user_class(write_share: float) -> type[users.ConfmanUser]:
-    """The users that write this share of their requests."""
     if write_share >= 1.0:
         return users.WriteUser
     return users.MixedUser if write_share > 0.0 else users.ReadUser

@@ -26,28 +26,25 @@ class Cause(StrEnum):
     REFUSED = "refused"
     """Nothing listens at the port: the request was not sent."""
     RESET = "reset"
-    """The connection was closed or reset before the whole answer had come."""
+    """The connection was closed or reset before the response was complete."""
     TIMEOUT = "timeout"
-    """No whole answer in time."""
     NO_LEADER = "no_leader"
-    """The node knows no leader."""
     NOT_REPLICATED = "not_replicated"
-    """The cluster did not confirm the write in time: its fate is unknown."""
+    """The cluster did not confirm the write in time: its outcome is indeterminate."""
     REDIRECTED_AGAIN = "redirected_again"
-    """Redirected a second time, by the node that the first redirect led to: a newly elected leader that does not serve
-    yet answers so."""
+    """Redirected again by the target of the first redirect, as a new leader does before it serves."""
     REDIRECTED_AWAY = "redirected_away"
     """Redirected to none of the configured nodes, or in a way that is not followed: the request went nowhere else."""
     WRONG_ANSWER = "wrong_answer"
-    """A 200 whose body is not the entry that was read or written."""
+    """A 200 whose body does not match the key that was read or written."""
     TOO_LARGE = "too_large"
-    """The answer was larger than an entry can be; the rest of it was not read."""
+    """The response exceeded the size limit; the rest was not read."""
     OUT_OF_FILES = "out_of_files"
     """No connection could be opened: this process, or the machine, is out of file descriptors."""
     THIS_MACHINE = "this_machine"
-    """It could not be sent, because this machine lacked something else (`confman_tui.core.lacking`)."""
+    """The request could not be sent, because this machine ran out of another resource, such as ports or memory."""
     ERROR_STATUS = "error_status"
-    """An answer with an unexpected status, such as 500; the text names the status and the node."""
+    """A response with an unexpected status, such as 500; the text names the status and the node."""
     OTHER = "other"
 
 
@@ -79,41 +76,32 @@ class RunPlan:
     scenario: str
     users: int
     duration_s: float | None
-    """None: until it is stopped."""
+    """None: run until stopped."""
     target: Target
     workload: Workload
     payload_bytes: int
-    """Size of the largest written value."""
     namespaces: tuple[str, ...]
-    """Namespaces that writes go to."""
     keys: tuple[tuple[str, str], ...]
-    """Seeded (namespace, key) pairs that reads choose from."""
     api_key: str = field(repr=False)
     csv_prefix: Path | None = None
     """Prefix of Locust's four CSV files, or None to write none."""
     rate: float | None = None
-    """Requests per second that all users together begin, whatever the answers do (open loop). None: closed loop, each
-    user waits for its answer and then for ``wait_s``."""
+    """Requests per second of all users together (open loop). None: closed loop, with the think time ``wait_s``."""
     warmup_s: float = 0.0
     """Seconds before ``duration_s`` begins whose requests count for the samples, but not for the outcome."""
     workers: int = 0
-    """Number of worker processes that make the load; 0: the engine's thread makes it."""
+    """The number of worker processes; 0: the engine's thread generates the load."""
     reads: Reads = Reads.ALL
     """How requests are spread over the nodes when the plan's target is `Target.ANY`."""
     request_timeout_s: float = REQUEST_TIMEOUT_S
-    """How long a request may take until its whole answer is there."""
     seeded_bytes: int = 0
-    """Size of the values under ``keys``, which this program made (`confman_tui.workloads.data.seeded_values`); 0: not
-    known, and a read counts whatever value it gives."""
+    """The size of the seeded values under ``keys``; 0: unknown, so a read accepts any value."""
     tls: TlsOptions = MACHINE_CAS
-    """Which certificates of nodes are accepted."""
     payload_kind: PayloadKind = PayloadKind.RANDOM
-    """What the written values look like."""
     access: Access = CONFMANS_ACCESS
-    """What the nodes are, who asks them, and what reads ask for."""
+    """The system, protocol, account and read consistency."""
     writes: Reads | None = None
-    """Which nodes get the writes; None: as `Reads` says, and where only writers run, those that the system's clients
-    write to."""
+    """Which nodes get the writes; None: the default of `writes_to`."""
     full_history: bool = False
     """Whether Locust's ``_stats_history.csv`` has rows for each kind of request (`CsvFiles`)."""
     key_space: KeySpace | None = None
@@ -124,17 +112,14 @@ class RunPlan:
 
     @property
     def write_share(self) -> float:
-        """Share of writes among the requests, 0 to 1."""
         return self.workload.write_share
 
     @property
     def wait_s(self) -> tuple[float, float]:
-        """Minimum and maximum think time, in seconds."""
         return self.workload.think_s
 
     @property
     def writes_to(self) -> Reads:
-        """Which nodes get the writes."""
         if self.routing is not Routing.HEALTHY:
             return Reads.ALL
         if self.writes is not None:
@@ -163,13 +148,12 @@ class OperationSample:
 
     @classmethod
     def merged(cls, parts: Collection[OperationSample]) -> OperationSample:
-        """Return the sum of several, without percentiles."""
         latencies = merged_latencies(part.latencies for part in parts)
         return cls(sum(part.ok for part in parts), sum(part.failed for part in parts), latencies=latencies)
 
 
 def merged_latencies(parts: Iterable[Mapping[int, int]]) -> Mapping[int, int]:
-    """The sum of several counts by latency. A single one is not copied."""
+    """Return the sum of several counts by latency. A single non-empty mapping is not copied."""
     filled = [part for part in parts if part]
     if len(filled) == 1:
         return filled[0]
@@ -181,7 +165,7 @@ def merged_latencies(parts: Iterable[Mapping[int, int]]) -> Mapping[int, int]:
 
 @dataclass(frozen=True, slots=True)
 class SecondSample:
-    """The requests that ended within one second of a run, exactly."""
+    """The exact metrics of the requests that ended within one second of a run."""
 
     start: float
     end: float
@@ -194,78 +178,65 @@ class SecondSample:
     p95_us: int | None
     p99_us: int | None
     max_us: int | None
-    """Of all requests of the second that succeeded; None when there was none."""
+    """Latencies are of the second's successful requests; None without any."""
     in_flight: int
     oldest_in_flight_s: float
-    """Age of the oldest request that has not ended; 0 when there is none."""
     per_node: Mapping[str, int]
-    """Requests sent per node (base URL)."""
     engine_cpu: float
     """CPU of the engine's thread, as a share of one core."""
     hub_lag_s: float
-    """The longest delay of a 50 ms timer on the hub that makes the load in this second: the engine's, or with workers
-    the latest of theirs (not the master's, which only adds up)."""
+    """The longest delay of a 50 ms timer on the load's event loop; with workers, the worst of theirs."""
     reads_failed: int = 0
-    """Reads among `failed`."""
     writes_failed: int = 0
-    """Writes among `failed`."""
     warmup: bool = False
-    """Whether it belongs to the warm-up, which the outcome leaves out."""
     uncorrected_p50_us: int | None = None
     uncorrected_p99_us: int | None = None
     uncorrected_max_us: int | None = None
-    """Open loop only, as the others from the actual start; None in a closed loop."""
+    """Uncorrected latencies count from each request's actual start. None in a closed loop."""
     not_started: int = 0
-    """Open loop: requests that were due in this second or before and have not begun at its end."""
+    """Open loop: requests that were due by the second's end and had not begun."""
     schedule_lag_s: float = 0.0
-    """Open loop: the longest time that a request which began in this second was late, or that one which has not begun
-    at its end has waited."""
+    """Open loop: the longest time that a request began late in this second, or was overdue at its end."""
     rate: float | None = None
-    """Open loop: requests per second asked for at its end. None: closed loop."""
+    """The target requests per second at the second's end; None in a closed loop."""
     worker_cpu: Mapping[str, float] = field(default_factory=dict)
     """CPU of each worker process, as a share of one core."""
     reads_within: tuple[tuple[float, float, int, int], ...] = ()
     """Reads at a finer scale: (from, to, succeeded, failed) for each interval of some 50 ms in which a read ended."""
     latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
-    """Number of successful requests by latency in µs. Not changed any more."""
+    """Successful requests by latency in µs. Must not be changed."""
     worker_wait: Mapping[str, float] = field(default_factory=dict)
-    """Share of the time in which each worker was ready to run but had no core, where its system says so (Linux
-    does)."""
+    """The share of time in which each worker was ready to run but had no core (Linux only)."""
     error_texts: Mapping[str, int] = field(default_factory=dict)
-    """As `RunOutcome.error_texts`, of this second."""
     operations: Mapping[OperationKind, OperationSample] = field(default_factory=dict)
-    """As `RunOutcome.operations`."""
     client_stall_s: float | None = None
     """The longest wait for a success that ended in this second or still goes on (`confman_tui.load.stalls`)."""
     stalled: tuple[int, ...] = field(default=(), repr=False)
-    """Numbers of the users that were hit. Empty after `compacted`."""
+    """The numbers of the users that had a client stall. Empty after `compacted`."""
     still_stalled: int = 0
-    """How many of those still wait at its end."""
+    """How many stalled users are still waiting at the second's end."""
     named: Mapping[str, OperationSample] = field(default_factory=dict)
-    """As `RunOutcome.named`."""
 
     def of(self, kinds: Collection[OperationKind]) -> OperationSample:
-        """The requests of these kinds together, without percentiles."""
+        """Return the sum of the requests of these kinds, without percentiles."""
         parts = [part for kind, part in self.operations.items() if kind in kinds]
         every = len(parts) == len(self.operations)
         latencies = self.latencies if every else merged_latencies(part.latencies for part in parts)
         return OperationSample(sum(part.ok for part in parts), sum(part.failed for part in parts), latencies=latencies)
 
     def compacted(self) -> SecondSample:
-        """A copy without each operation's latencies: only files and thresholds need them, and samples stay in
-        memory."""
+        """Return a smaller copy to keep in memory, without the per-operation latencies that files and thresholds
+        need."""
         operations = {kind: replace(part, latencies={}) for kind, part in self.operations.items()}
         named = {name: replace(part, latencies={}) for name, part in self.named.items()}
         return replace(self, stalled=(), operations=operations, named=named)
 
     @property
     def ok(self) -> int:
-        """Requests that succeeded in this second."""
         return self.reads_ok + self.writes_ok
 
     @property
     def failures(self) -> int:
-        """Requests that failed in this second."""
         return sum(self.failed.values())
 
 
@@ -278,28 +249,24 @@ class Opening:
 
     seconds: float
     ok: int
-    """Requests that succeeded in it."""
     failures: int
     p50_us: int | None
     p99_us: int | None
     max_us: int | None
     left_out: bool
-    """Whether the outcome leaves it out."""
     rest_rps: float
-    """Successful requests per second after it."""
+    """Successful requests per second after the opening seconds, which all ``rest_`` fields describe."""
     rest_p50_us: int | None
     rest_p99_us: int | None
-    """Of the requests that ended after it."""
 
     @property
     def rps(self) -> float:
-        """Successful requests per second in it."""
         return self.ok / self.seconds if self.seconds > 0 else 0.0
 
 
 @dataclass(frozen=True, slots=True)
 class Uncorrected:
-    """An open loop's latencies from the actual start of each request, beside those from the intended start."""
+    """An open loop's latencies from each request's actual start, rather than from its intended start."""
 
     p50_us: int | None
     p90_us: int | None
@@ -309,7 +276,7 @@ class Uncorrected:
     p9999_us: int | None
     max_us: int | None
     histogram: str
-    """As `RunOutcome.histogram`."""
+    """Encoded like `RunOutcome.histogram`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -318,38 +285,32 @@ class NodeOutcome:
     to first, with its whole time."""
 
     node: str
-    """Base URL."""
     reads_ok: int
     writes_ok: int
     reads_failed: int
     writes_failed: int
     p50_us: int | None
     p99_us: int | None
-    """Of the requests that succeeded, as those of `RunOutcome`; None when none did."""
+    """Percentiles are of the successful requests; None without any."""
 
     @property
     def ok(self) -> int:
-        """Requests that succeeded."""
         return self.reads_ok + self.writes_ok
 
     @property
     def failed(self) -> int:
-        """Requests that failed."""
         return self.reads_failed + self.writes_failed
 
     @property
     def reads(self) -> int:
-        """Reads, whatever became of them."""
         return self.reads_ok + self.reads_failed
 
     @property
     def writes(self) -> int:
-        """Writes, whatever became of them."""
         return self.writes_ok + self.writes_failed
 
     @property
     def requests(self) -> int:
-        """Requests, whatever became of them."""
         return self.ok + self.failed
 
 
@@ -365,11 +326,10 @@ class OperationOutcome:
     p999_us: int | None
     max_us: int | None
     histogram: str
-    """As `RunOutcome.histogram`."""
+    """Encoded like `RunOutcome.histogram`."""
 
     @property
     def requests(self) -> int:
-        """Successful and failed requests."""
         return self.ok + self.failures
 
 
@@ -379,7 +339,6 @@ class TaskError:
 
     count: int
     message: str
-    """Type and text of one of them."""
     frames: tuple[str, ...]
     """The traceback, outermost call first."""
 
@@ -411,23 +370,17 @@ class RunOutcome:
     write_histogram: str
     per_node: Mapping[str, int]
     redirected: int
-    """Requests for which a redirect was followed."""
     files: tuple[Path, ...]
-    """Locust's CSV files of this run."""
     stopped_early: bool
-    """True when it was stopped before its planned duration."""
     reads_failed: int = 0
-    """Reads among `failures`."""
     writes_failed: int = 0
-    """Writes among `failures`."""
     redirect_p50_us: int | None = None
     """Median time that redirects added to successful requests; None when none was redirected."""
     redirect_max_us: int | None = None
-    """The longest such time."""
     file_error: str = ""
     """Why Locust's files could not be written, one sentence; empty when they were, or none were wanted."""
     opening: Opening | None = None
-    """The first seconds, separately; None where the run was too short for that."""
+    """The first seconds, separately; None if the run was too short for that."""
     uncorrected: Uncorrected | None = None
     """Open loop only."""
     not_started: int = 0
@@ -435,7 +388,7 @@ class RunOutcome:
     schedule_lag_s: float = 0.0
     """Open loop: the longest time that a request began after it was due, or waited and never began."""
     invalid: str = ""
-    """Why the figures are not those that were asked for (a worker died), one sentence; empty when they are."""
+    """Why the run did not generate the requested load (a worker died, for example); empty if it did."""
     by_node: tuple[NodeOutcome, ...] = ()
     """Per node that received requests, by address; together they make up the run."""
     operations: Mapping[OperationKind, OperationOutcome] = field(default_factory=dict)
@@ -452,7 +405,6 @@ class RunOutcome:
 
     @property
     def rps(self) -> float:
-        """Successful requests per second over the run."""
         seconds = self.ended - self.started
         return (self.reads_ok + self.writes_ok) / seconds if seconds > 0 else 0.0
 
@@ -463,7 +415,6 @@ class EngineHealth:
 
     running: bool = False
     stopping: bool = False
-    """The run is ending: it starts no new requests and waits for those in flight."""
+    """The run starts no new requests and waits for those in flight."""
     users: int = 0
     in_flight: int = 0
-    """Requests that have not ended."""

@@ -1,16 +1,16 @@
-"""What makes a run generator-bound: the generator, rather than the cluster, was its limit. Pure rules, no clock.
+"""Decides whether a run was generator-bound: limited by the load generator rather than by the cluster.
 
-A second is over the limit when the thread that makes the load, or with workers any of them or their master, used more
-than 90 % of a core, or when the load's loop was more than 20 ms late. (On a busy machine a thread that always has work
-does not get 90 %: time in which it was ready to run but had no core counts as if it had run.) Such seconds that follow
-one another for 3 s make a run "generator-bound": its figures then describe this program and not the cluster. A closed
-loop without a pause against a server that answers at once is generator-bound by design, and marked all the same.
+A second is over the limit when the load's thread, a worker or the master used more than 90 % of a core, or when the
+load's event loop lagged by more than 20 ms. Time spent waiting for a core counts as CPU time, since on a busy machine a
+saturated thread does not get 90 %. After 3 s of such seconds in a row, the run's metrics describe this program and not
+the cluster. A closed loop without think time against a server that responds at once is generator-bound by design, and
+is reported as such all the same.
 
-One second in which a request could not be sent, because this machine lacked a file descriptor, a port or the like, is
-enough: that request says nothing of the cluster.
+One second is enough if a request could not be sent because this machine ran out of file descriptors, ports or the like:
+that request says nothing about the cluster.
 
-Where the generator waited for a core, the reason names who had the cores: other programs, the nodes on this machine, or
-nobody, if a container's limit holds it back.
+If the generator waited for a core, the reason names who had the cores: other programs, the nodes on this machine, or
+nobody, if a container's limit throttles it.
 """
 
 from __future__ import annotations
@@ -42,10 +42,10 @@ _SLACK_S = 0.05
 
 @dataclass(frozen=True, slots=True)
 class GeneratorSample:
-    """What this program and its machine used in one second, beside what a `SecondSample` holds of the load itself."""
+    """The CPU use and event-loop lag of this program and its machine in one second; complements `SecondSample`."""
 
     at: float
-    """The end of the ``seconds`` that this covers."""
+    """The end of the interval, which is ``seconds`` long."""
     seconds: float
     machine_cpu: float | None
     """Share of all cores that were busy, 0 to 1; None where the system does not say."""
@@ -54,10 +54,9 @@ class GeneratorSample:
     conductor_lag_s: float
     """The longest delay of a timer on the session's loop, which polls and probes."""
     screen_lag_s: float | None
-    """The longest delay of a timer on the screen's loop; None without a screen."""
+    """The longest delay of a timer on the TUI's loop; None when headless."""
     engine_wait: float | None = None
-    """Share of the time in which the load's thread was ready to run but had no core; None where the system does not
-    say (Linux does)."""
+    """The share of time in which the load's thread was ready to run but had no core; None outside Linux."""
     node_cpu: Mapping[str, float] = field(default_factory=dict)
     """CPU of each node's process (by base URL), in cores, where it runs on this machine and is known."""
     others_cpu: float | None = None
@@ -66,10 +65,10 @@ class GeneratorSample:
 
 @dataclass(frozen=True, slots=True)
 class GeneratorBound:
-    """The generator was the limit."""
+    """The finding that the load generator, and not the cluster, limited a run."""
 
     seconds: int
-    """Total duration in seconds, without stretches of less than 3 s."""
+    """The total duration, without periods of less than 3 s."""
     reason: str
     """What was at its limit, without a full stop."""
     advice: str
@@ -86,7 +85,7 @@ class Limit(StrEnum):
     WORKER = "worker"
     LAG = "lag"
     LACK = "lack"
-    """A request could not be sent."""
+    """A request could not be sent for lack of file descriptors, ports, memory or threads."""
 
 
 _LACK_ADVICE = {
@@ -99,26 +98,22 @@ _LACK_TEXTS = {
     CAUSE_WORDS[Cause.OUT_OF_FILES]: Lack.FILES,
     **{f"{CAUSE_WORDS[Cause.THIS_MACHINE]}: {lack}": lack for lack in Lack},
 }
-"""What a failure's text says that this machine lacked."""
 
 
 @dataclass(slots=True)
 class _Stretch:
-    """Seconds over a limit, of one stretch or of several."""
+    """Accumulates the seconds in which the generator was over a limit, of one period or of several."""
 
     sums: defaultdict[str, float] = field(default_factory=partial(defaultdict, float))
-    """Seconds by the `Limit` that they were over (the first one), and what was used in them times their length:
-    ``cpu`` of the thread, ``wait`` for a core by the thread or the busiest worker, and where the ``machine`` is known
-    its share of busy cores and the cores of ``others`` and of ``nodes`` on it."""
+    """Seconds per `GeneratorLimit`, and time-weighted sums: the thread's ``cpu``, its or the busiest worker's ``wait``
+    for a core and, for the ``known`` seconds, the CPU of the ``machine``, of ``others`` and of ``nodes``."""
     worst_worker: tuple[float, float] = (0.0, 0.0)
     """CPU and wait of the busiest worker."""
     busy_workers: set[str] = field(default_factory=set)
     workers: int = 0
     worst_lag_s: float = 0.0
     lacked: Counter[Lack] = field(default_factory=Counter)
-    """Requests that could not be sent, by what was lacking."""
     screen: bool = False
-    """Whether the process whose thread makes the load also draws the screen."""
 
     def add(self, sample: SecondSample, watched: GeneratorSample | None) -> None:
         what = over_limit(sample, watched)
@@ -178,17 +173,16 @@ class _Stretch:
         return GeneratorBound(max(round(self.seconds), 1), reason, advice)
 
     def _mean(self, name: str) -> float:
-        """The mean of what is only known for some seconds."""
+        """Return a machine-wide gauge's mean over the seconds in which it was known."""
         return self.sums[name] / self.sums["known"] if self.sums["known"] else 0.0
 
     @property
     def _waited(self) -> bool:
-        """Whether it often waited for a core."""
         return self.sums["wait"] > MUCH_WAITING * self.seconds
 
     def _held_back(self, what: Limit) -> tuple[str, str]:
-        """What kept the generator from the cores that it needed, and the advice; empty if it had them, or that is not
-        known."""
+        """Return why the generator did not get the cores it needed, and advice; both empty if it did or that is
+        unknown."""
         if what is Limit.LACK or not self.sums["known"] or not (what is Limit.LAG or self._waited):
             return "", ""
         machine, others = self._mean("machine"), self._mean("others")
@@ -200,7 +194,6 @@ class _Stretch:
 
     @property
     def _lack(self) -> Lack | None:
-        """What was lacking most often."""
         return max(self.lacked, key=lambda lack: self.lacked[lack], default=None)
 
     def _reason(self, what: Limit) -> str:
@@ -224,13 +217,12 @@ def _used(who: str, cpu: float, wait: float) -> str:
 
 
 def waited(watched: GeneratorSample | None) -> float:
-    """Share of the time in which the load's thread waited for a core; 0 where it is not known."""
+    """Return the share of time in which the load's thread waited for a core, or 0 if unknown."""
     return watched.engine_wait or 0.0 if watched is not None else 0.0
 
 
 def over_limit(sample: SecondSample, watched: GeneratorSample | None = None) -> Limit | None:
-    """Which limit a second is over, None for none: the first of what was lacking, a worker's CPU, the thread's CPU and
-    the lag."""
+    """Return the first limit that a second exceeds (local limit, worker CPU, thread CPU, lag), or None."""
     if any(cause in OWN_CAUSES for cause in sample.failed):
         return Limit.LACK
     if any(cpu + sample.worker_wait.get(name, 0.0) > CPU_LIMIT for name, cpu in sample.worker_cpu.items()):
@@ -250,7 +242,7 @@ def _advice(what: Limit, plan: RunPlan, workers: int, cores: int, full: bool, sc
     if first:
         pass
     elif screen and not workers and cores >= 2 and (what is Limit.LAG or not full):
-        # one interpreter for both: while the screen is drawn no request moves, however many cores are free
+        # one interpreter for both: while the TUI is drawn no request moves, however many cores are free
         first = "--workers 1 (a process separate from the TUI)"
     elif full or cores < 2:
         first = "a dedicated machine for the generator"
@@ -264,23 +256,19 @@ def _advice(what: Limit, plan: RunPlan, workers: int, cores: int, full: bool, sc
 
 
 class BoundRule:
-    """Takes a run's seconds in order and says whether the generator was the limit. Those of the warm-up, which the
-    run's figures leave out, do not count."""
+    """Decides from a run's samples, in order and without the warm-up, whether the run is generator-bound.
+
+    Its advice depends on the plan's users, rate and workers, and on the ``cores`` that this program may use.
+    """
 
     def __init__(self, plan: RunPlan, cores: int) -> None:
-        """
-        Args:
-            plan: what runs; the advice depends on its users, rate and workers.
-            cores: how many cores this program may use.
-        """
         self._plan = plan
         self._cores = cores
         self._now = _Stretch()
         self._all = _Stretch()
-        """The stretches that are over and were long enough."""
 
     def add(self, sample: SecondSample, watched: GeneratorSample | None = None) -> bool:
-        """Take the next second. True when a stretch has just become long enough: once per stretch."""
+        """Add the next second. Return True once per saturated period, when it has just become long enough."""
         if sample.warmup:
             return False
         if over_limit(sample, watched) is None:
@@ -298,12 +286,12 @@ class BoundRule:
 
     @property
     def lasting(self) -> GeneratorBound | None:
-        """The stretch that lasts now, once it is long enough."""
+        """The finding for the current saturated period; None until that is long enough."""
         return self._now.bound(self._plan, self._cores) if self._now.counts else None
 
     @property
     def verdict(self) -> GeneratorBound | None:
-        """Of all seconds so far; None when the generator was not the limit."""
+        """The finding for the whole run so far; None if the generator was not the limit."""
         whole = _Stretch()
         whole.join(self._all)
         if self._now.counts:

@@ -1,15 +1,13 @@
-"""An open loop's schedule: when each request is due, whatever the answers do.
+"""An open loop's schedule: when each request is due, regardless of the responses.
 
-A closed loop sends its next request when the last one was answered. So a server that stalls is asked less often just
-while it stalls, and the requests that would have met the stall are missing from the percentiles: coordinated omission
-(the name is Gil Tene's, "How NOT to Measure Latency"). The cure is wrk2's (its README, "Coordinated Omission and
-latency correction": https://github.com/giltene/wrk2): requests are due at a constant rate, and a latency runs from the
-moment a request was due, not from the moment it could be sent at last. Both are kept here, as wrk2 shows both with
-``--u_latency``: "corrected" from the intended start, "uncorrected" from the actual one.
+A closed loop sends its next request after the last response. So a stalled server gets fewer requests just while it
+stalls, and those that would have met the stall are missing from the percentiles: coordinated omission (Gil Tene, "How
+NOT to Measure Latency"). The cure is wrk2's (https://github.com/giltene/wrk2): requests are due at a constant rate, and
+latency counts from when a request was due. Like wrk2's ``--u_latency``, we record both: "corrected" from the intended
+start, "uncorrected" from the actual start.
 
-All users of a process share one schedule. A user that is free takes the next request that is due; when none is, it
-waits in line, and a timer hands the next one to the user that has waited longest, so that all users take turns.
-When no user is free, requests wait: the backlog.
+All users of a process share one schedule. A free user takes the next due request or waits in a queue, and a timer hands
+each request to the user that has waited longest. When no user is free, requests wait: the backlog.
 """
 
 from __future__ import annotations
@@ -26,7 +24,6 @@ from confman_tui.load.timer import HubTimer, make_timer
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 
 MOST_SENDERS = 256
-"""Most users of an open loop when their number is not set."""
 UNDER_WAY_S = 0.01
 """Requests that became due less than this ago are about to begin, and do not count as backlog."""
 _HAIR_S = 5e-7
@@ -34,9 +31,11 @@ _HAIR_S = 5e-7
 
 
 def senders_for(rate: float, own_users: int, request_timeout_s: float = REQUEST_TIMEOUT_S) -> int:
-    """How many users an open loop gets when their number is not set: enough to keep the schedule while each answer
-    takes as long as its timeout lets it (Little's law: rate times time), but at least the scenario's own and at most
-    256, so that a stall does not open thousands of connections."""
+    """Return enough users to hold the rate even if every request times out (Little's law: rate times time).
+
+    The result is at least the scenario's users, and otherwise at most 256, so that a stall does not open thousands of
+    connections.
+    """
     return max(own_users, min(MOST_SENDERS, ceil(rate * max(request_timeout_s, REQUEST_TIMEOUT_S))))
 
 
@@ -45,8 +44,10 @@ def _period(rate: float) -> float:
 
 
 class _Stretch:
-    """Requests that are due at one pace: number k, from 0, at ``base + k * period``. Multiplied, not summed up: at
-    100,000 a second, adding a period to seconds since the epoch would be wrong by a thousandth each time."""
+    """Requests that are due at one rate: number k, from 0, at ``base + k * period``.
+
+    Due times are multiplied, not summed: at 100,000 a second, each addition to an epoch time would be off by 0.1 %.
+    """
 
     __slots__ = ("base", "count", "period")
 
@@ -54,29 +55,27 @@ class _Stretch:
         self.base = base
         self.period = period
         self.count: float = inf
-        """How many there are before ``until``."""
+        """The number of requests due before ``until``."""
         if period == inf:
             self.count = 0
         elif until < inf:
             self.count = max(0, ceil((until - base - _HAIR_S) / period))
 
     def due_by(self, at: float) -> float:
-        """How many were due at ``at`` or before."""
         return 0 if at < self.base else min(self.count, floor((at - self.base + _HAIR_S) / self.period) + 1)
 
 
 class Schedule:
-    """When requests are due. Belongs to the thread that runs the users; `wait` is called in a user's greenlet."""
+    """Hands an open loop's requests to users when they are due. Used on the users' thread only."""
 
     def __init__(self, rate: float, clock: Clock = now) -> None:
         """``rate`` is in requests per second; 0: none is due."""
         self.rate = rate
-        """Requests per second, now."""
         self._clock = clock
         self._until = inf
         self._stretches: deque[_Stretch] = deque()
         self._index = 0
-        """Requests of the first stretch that were taken."""
+        """How many requests of the first segment were taken."""
         self._taken = 0
         self._begun = 0
         self._late_s = 0.0
@@ -86,15 +85,15 @@ class Schedule:
         self._closed = False
 
     def begin(self, at: float, until: float = inf) -> None:
-        """The first request is due at ``at``, the last one before ``until``. Without this, it begins with `take`."""
+        """Make requests due from ``at`` until ``until``. Without this call, the first `take_due` begins the
+        schedule."""
         self._until = until
         self._stretches = deque((_Stretch(at, _period(self.rate), until),))
 
     # -- what the users do
 
     def take(self, at: float) -> float | None:
-        """The time at which the next request was due, which is then the caller's to send; None when none is due at
-        ``at``. About a microsecond."""
+        """Claim the next request and return its due time, or None if none is due at ``at``. Takes about 1 µs."""
         due = self._next()
         if due is None or due > at:
             if not self._stretches:
@@ -106,7 +105,6 @@ class Schedule:
         return due
 
     def _next(self) -> float | None:
-        """When the next request is due; None when there is no other."""
         stretches = self._stretches
         while stretches:
             first = stretches[0]
@@ -119,11 +117,11 @@ class Schedule:
         return None
 
     def waiter(self) -> Any:
-        """What to hand to `wait`, so that `dismiss` can end the waiting."""
+        """Return a handle for `wait`, with which `cancel_wait` can end the wait."""
         return Waiter(gevent.get_hub())
 
     def wait(self, waiter: Any) -> float | None:
-        """Wait in line for the next request; gives the time at which it is due, None after `dismiss`."""
+        """Block the user's greenlet until it gets a request. Return the due time, or None after `cancel_wait`."""
         waiting = self._waiting
         waiting.append(waiter)
         self._arm()
@@ -136,13 +134,12 @@ class Schedule:
         return due
 
     def dismiss(self, waiter: Any) -> None:
-        """End one user's waiting; it gets no request."""
         if waiter in self._waiting:
             self._waiting.remove(waiter)
             gevent.get_hub().loop.run_callback(waiter.switch, None)
 
     def began(self, due: float, at: float) -> float:
-        """A request that was taken is sent now. Gives by how much it is late, in seconds."""
+        """Record that a claimed request is sent at ``at``, and return how many seconds late it is."""
         self._begun += 1
         late = at - due
         if late <= 0.0:
@@ -154,7 +151,6 @@ class Schedule:
     # -- what the timer does, in the hub
 
     def _arm(self) -> None:
-        """Set the timer for the next request, if a user waits for one."""
         due = self._next() if self._waiting else None
         if due is None or due == self._set_for or self._closed:
             return
@@ -166,7 +162,7 @@ class Schedule:
     def _hand_out(self) -> None:
         self._set_for = None
         waiting = self._waiting
-        # The same moment for all: what becomes due while these are sent must wait until answers were read.
+        # The same moment for all: what becomes due while these are sent must wait until responses were read.
         at = self._clock()
         while waiting and (due := self.take(at)) is not None:
             waiting.popleft().switch(due)
@@ -198,15 +194,16 @@ class Schedule:
             last.count = last.due_by(at)
 
     def not_started(self, at: float) -> int:
-        """The backlog: requests that were due at ``at`` or before and have not begun. While others become due, those
-        of the last 10 ms are left out; once the end has come, it is exact."""
+        """Return the backlog: requests that were due by ``at`` and have not begun.
+
+        Until the schedule ends, those of the last `BACKLOG_GRACE_S` are left out.
+        """
         horizon = at if at >= self._until else at - UNDER_WAY_S
         due = sum(stretch.due_by(horizon) for stretch in self._stretches)
         return max(0, int(due) - self._index) + self._taken - self._begun
 
     def cut_lag(self, at: float) -> float:
-        """The longest time, in seconds, that a request began after it was due since the last call, or that one which
-        has not begun has waited at ``at``."""
+        """Return the longest time that a request began late since the last call, or is overdue at ``at``."""
         late, self._late_s = self._late_s, 0.0
         due = self._next()
         return late if due is None else max(late, min(at, self._until) - due)

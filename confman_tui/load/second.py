@@ -16,9 +16,8 @@ from confman_tui.settings.values import MAX_RATE, MAX_USERS
 from confman_tui.settings.workload import OperationKind
 
 MOST_REQUESTS = 1_000_000
-"""Most requests in one second of a worker; a process makes 10,000."""
+"""The limit for one worker; a process really sends about 10,000."""
 MOST_NODES = 64
-"""Most nodes of a cluster."""
 LONGEST_TEXT = 300
 
 Number = Annotated[int, Meta(ge=0, le=10**9)]
@@ -26,7 +25,6 @@ Users = Annotated[int, Meta(ge=0, le=MAX_USERS)]
 Moment = Annotated[float, Meta(ge=-1e11, le=1e11)]
 """Seconds since the epoch, by a clock that may be wrong on another machine."""
 Span = Annotated[float, Meta(ge=0, le=1e7)]
-"""Seconds."""
 Text = Annotated[str, Meta(max_length=LONGEST_TEXT)]
 Latencies = Annotated[
     dict[Annotated[int, Meta(ge=0, le=2**40)], Annotated[int, Meta(ge=1, le=MOST_REQUESTS)]],
@@ -34,7 +32,7 @@ Latencies = Annotated[
 ]
 """How many requests took each number of µs."""
 Shares = Annotated[dict[Text, Annotated[float, Meta(ge=0, le=1e6)]], Meta(max_length=1)]
-"""Of a worker, under its own name."""
+"""A share of one core or of the time, under the name of the one worker that reports it."""
 Failure = tuple[OperationKind, Cause, Text]
 """The operation, why it failed, and the normalised text."""
 
@@ -42,7 +40,6 @@ _Key = TypeVar("_Key", bound=Hashable)
 
 
 def add_up(into: dict[_Key, int], counts: Mapping[_Key, int]) -> None:
-    """Add counts to others."""
     held = into.get
     for key, count in counts.items():
         into[key] = held(key, 0) + count
@@ -52,12 +49,11 @@ class OperationCounts(Struct, array_like=True):
     """One second's requests of one kind."""
 
     latencies: Latencies = {}
-    """Of the successful ones, from the intended start of each (see `RunOutcome`)."""
+    """Latencies of the successful requests, from the intended start of each."""
     failed: Number = 0
 
     @property
     def requests(self) -> int:
-        """How many ended, in whatever way."""
         return sum(self.latencies.values()) + self.failed
 
 
@@ -68,31 +64,27 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     end: Moment
     users: Users = 0
     by_node: Annotated[dict[Text, dict[OperationKind, OperationCounts]], Meta(max_length=MOST_NODES)] = {}
-    """What each node (base URL) was sent."""
     uncorrected: Latencies = {}
-    """Open loop: reads and writes from the actual start; empty in a closed loop."""
+    """Latencies from each request's actual start; empty in a closed loop."""
     read_marks: Annotated[list[Number], Meta(max_length=20_000)] = []
-    """The reads more finely, in groups of four: from, to (ms since ``start``), succeeded and failed between them."""
+    """Reads at a finer resolution, in groups of four: from, to (ms since ``start``), succeeded, failed."""
     failures: Annotated[dict[Failure, Annotated[int, Meta(ge=1, le=MOST_REQUESTS)]], Meta(max_length=512)] = {}
-    """How often each occurred."""
     redirects: Latencies = {}
-    """Of the requests that succeeded after redirects: for how many the redirects took each number of µs."""
+    """The time that redirects added to successful requests."""
     redirected: Number = 0
-    """Requests that were redirected, whatever became of them."""
     in_flight: Users = 0
     oldest_in_flight_s: Span = 0.0
     engine_cpu: Span = 0.0
     hub_lag_s: Span = 0.0
     not_started: Annotated[int, Meta(ge=0, le=10**12)] = 0
-    """Open loop: requests due by the second's end that have not begun; while the run lasts, those of its last 10 ms are
-    not among them."""
+    """Open loop: the backlog at the second's end; see `Schedule.not_started`."""
     schedule_lag_s: Span = 0.0
     rate: Annotated[float, Meta(ge=0, le=MAX_RATE)] = 0.0
-    """Open loop: requests per second asked for at the second's end; 0 in a closed loop."""
+    """The target requests per second at the second's end; 0 in a closed loop."""
     worker_cpu: Shares = {}
     worker_wait: Shares = {}
     client_stall_s: Span = 0.0
-    """This and the next two: see `confman_tui.load.stalls.Stalls`."""
+    """This and the next two fields hold the second's `Stalls`."""
     stalled: Annotated[list[Number], Meta(max_length=2 * MAX_USERS)] = []
     still_stalled: Users = 0
     named: Annotated[dict[Text, OperationCounts], Meta(max_length=100)] = {}
@@ -100,8 +92,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
-        """The sum of one second's counts from several processes. Of ages, lags and ``engine_cpu``, the greatest
-        counts."""
+        """Return the sum of one second's counts from several processes; the maximum for ages, lags and
+        ``engine_cpu``."""
         parts = tuple(parts)
         whole = cls(min(part.start for part in parts), max(part.end for part in parts))
         for part in parts:
@@ -122,7 +114,6 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         return whole
 
     def by_operation(self) -> dict[OperationKind, OperationCounts]:
-        """The requests to all nodes, by kind."""
         whole: dict[OperationKind, OperationCounts] = {}
         for sent in self.by_node.values():
             _add_operations(whole, sent)
@@ -130,16 +121,14 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
 
     @property
     def requests(self) -> int:
-        """How many ended, in whatever way."""
         return sum(counts.requests for sent in self.by_node.values() for counts in sent.values())
 
     def begin_at(self, start: float) -> None:
-        """Move the start; the marks within it keep their absolute times."""
+        """Change ``start``; the read marks keep their absolute times."""
         self.read_marks = _moved(self.read_marks, self.start - start)
         self.start = start
 
     def reads_within(self) -> tuple[tuple[float, float, int, int], ...]:
-        """``read_marks`` in absolute time: (from, to, succeeded, failed)."""
         marks = iter(self.read_marks)
         return tuple(
             (self.start + since / 1000, self.start + until / 1000, ok, failed)
@@ -157,6 +146,6 @@ def _add_operations(into: dict[_Key, OperationCounts], more: Mapping[_Key, Opera
 
 
 def _moved(marks: list[int], seconds: float) -> list[int]:
-    """Marks whose times count from another start, which lies ``seconds`` earlier."""
+    """Return the read marks relative to a start that lies ``seconds`` earlier."""
     by = round(seconds * 1000)
     return [value + by if at % 4 < 2 else value for at, value in enumerate(marks)] if by else marks

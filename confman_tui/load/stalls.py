@@ -1,7 +1,7 @@
-"""Measures client stall: how long each user of this process goes without a success. Times are arguments.
+"""Measures client stall: how long each user of this process goes without a successful request.
 
-A wait begins with the first request after a success and ends with the next success. Back-off after a failure is part
-of it, think time is not.
+A wait begins with the first request after a success and ends with the next success. Back-off after a failure is part of
+the wait, think time is not.
 """
 
 from __future__ import annotations
@@ -10,9 +10,9 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 HIT_S = 1.0
-"""A user counts as hit once a request of its has failed, or it has waited this long."""
+"""A user counts as stalled after a failed request, or after waiting this long."""
 _RELEASE_EVERY_S = 0.02
-"""Idle users are looked through at most this often per node, because there can be thousands."""
+"""Idle users are scanned at most this often per node, because there can be thousands."""
 
 
 class Stalls(NamedTuple):
@@ -20,13 +20,11 @@ class Stalls(NamedTuple):
 
     longest_s: float
     hit: list[int]
-    """Numbers of the users that were hit."""
     ongoing: int
-    """How many of those still wait."""
 
 
 class StallMeter:
-    """Used on the thread that runs the users."""
+    """Tracks each user's wait for a successful request. Used on the thread that runs the users."""
 
     def __init__(self) -> None:
         self._since: dict[int, float] = {}
@@ -39,7 +37,6 @@ class StallMeter:
         self._hit: set[int] = set()
 
     def sent(self, user: int, at: float) -> None:
-        """The user begins a request."""
         if user not in self._failing:
             self._since[user] = at
             return
@@ -48,7 +45,7 @@ class StallMeter:
             self._since[user] = at - self._thinking.pop(user)
 
     def succeeded(self, user: int, at: float, node: str) -> None:
-        """Its request to this node succeeded."""
+        """End the user's wait, and the waits of idle users whose retries would have reached ``node``."""
         self.end_wait(user, at)
         if self._idle and at >= self._released.get(node, 0.0) + _RELEASE_EVERY_S:
             self._released[node] = at
@@ -56,20 +53,20 @@ class StallMeter:
                 self.end_wait(other, at)
 
     def failed(self, user: int) -> None:
-        """Its request failed."""
         self._failing.add(user)
 
     def thinks(self, user: int, at: float) -> None:
-        """Closed loop: its back-off after a failure is over, and the rest of its think time begins."""
+        """Pause the user's wait: in a closed loop, its back-off is over and the rest of its think time begins."""
         self._thinking[user] = at - self._since[user]
 
     def idles(self, user: int, would_use: Callable[[str], bool]) -> None:
-        """Open loop: after a failure it may not get another turn for long. Its wait ends when a retry would have
-        succeeded, which any user's success on a node that it would use shows."""
+        """Note that a user of an open loop has failed and may not get another turn for a long time.
+
+        Its wait ends when a retry would have succeeded: when any user succeeds on a node that it ``would_use``.
+        """
         self._idle[user] = would_use
 
     def end_wait(self, user: int, at: float) -> None:
-        """End the user's wait, if it has one: also when the user stops."""
         since = self._since.pop(user, None)
         if since is None:
             return
@@ -83,7 +80,8 @@ class StallMeter:
             self._longest_s = waited_s
 
     def cut(self, at: float) -> Stalls:
-        """End the interval. Waits that go on count with their length so far, and again in the next one."""
+        """Return the interval's stalls. Ongoing waits count with their length so far, and again in the next
+        interval."""
         waits = {user: self._thinking.get(user, at - since) for user, since in self._since.items()}
         ongoing = self._failing | {user for user, waited_s in waits.items() if waited_s >= HIT_S}
         stalls = Stalls(max([self._longest_s, *waits.values()]), sorted(self._hit | ongoing), len(ongoing))

@@ -1,8 +1,7 @@
-"""A timer of the hub that is late by microseconds.
+"""A gevent timer with microsecond precision.
 
-gevent's own timers wait in ``epoll_wait``, which counts whole milliseconds: half a millisecond late in the middle,
-which a schedule of requests would add to each latency. A timerfd (Linux) is a file that becomes readable at a given
-nanosecond, 40 µs late in the middle.
+gevent's own timers wait in ``epoll_wait``, which counts whole milliseconds: a median delay of 0.5 ms, which an open
+loop would add to each latency. With a timerfd (Linux), the median delay is 40 µs.
 """
 
 from __future__ import annotations
@@ -18,13 +17,12 @@ _READ = 1
 
 
 class HubTimer(Protocol):
-    """Calls its function once per `set`, in the hub itself: the function must not block."""
+    """A one-shot timer whose callback runs in gevent's hub, and so must not block."""
 
     def set(self, seconds: float) -> None:
-        """Call in this many seconds; 0 or less is as soon as possible. An earlier setting is forgotten."""
+        """Fire after ``seconds`` (0 or less: as soon as possible), replacing any earlier setting."""
 
-    def close(self) -> None:
-        """Never call again."""
+    def close(self) -> None: ...
 
 
 class _Timespec(ctypes.Structure):
@@ -32,13 +30,11 @@ class _Timespec(ctypes.Structure):
 
 
 class _Interval(ctypes.Structure):
-    """``struct itimerspec``."""
-
     _fields_ = (("every", _Timespec), ("first", _Timespec))
 
 
 class TimerFile:
-    """A `HubTimer` on a timerfd. OSError or AttributeError where there is none."""
+    """A `HubTimer` on a timerfd. Raises OSError or AttributeError on systems without timerfd."""
 
     def __init__(self, loop: Any, call: Callable[[], None]) -> None:
         library = ctypes.CDLL(None, use_errno=True)
@@ -53,8 +49,7 @@ class TimerFile:
         self._watcher.start(self._on_time)
 
     def set(self, seconds: float) -> None:
-        """See `HubTimer.set`."""
-        # no time at all would switch it off
+        # a value of 0 would disarm the timer
         whole, parts = divmod(max(1, int(seconds * 1e9)), 1_000_000_000)
         first = self._interval.first
         first.seconds = whole
@@ -69,7 +64,6 @@ class TimerFile:
         self._call()
 
     def close(self) -> None:
-        """See `HubTimer.close`."""
         if self._file < 0:
             return
         self._watcher.stop()
@@ -88,13 +82,11 @@ class LoopTimer:
         self._timer: Any = None
 
     def set(self, seconds: float) -> None:
-        """See `HubTimer.set`."""
         self.close()
         self._timer = self._loop.timer(max(0.0, seconds))
         self._timer.start(self._call, update=True)
 
     def close(self) -> None:
-        """See `HubTimer.close`."""
         if self._timer is not None:
             self._timer.stop()
             self._timer.close()
@@ -102,7 +94,7 @@ class LoopTimer:
 
 
 def make_timer(loop: Any, call: Callable[[], None]) -> HubTimer:
-    """The most exact timer that this system has, on gevent's event loop ``loop``."""
+    """Return the most precise timer that this system has, on gevent's event loop ``loop``."""
     try:
         return TimerFile(loop, call)
     except (OSError, AttributeError):

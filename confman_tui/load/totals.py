@@ -1,4 +1,4 @@
-"""A run's totals, from its seconds in order: exact seconds, and percentiles of the whole from one HdrHistogram."""
+"""Turns a run's per-second counts into samples, and adds them up to the run's outcome."""
 
 from __future__ import annotations
 
@@ -25,22 +25,20 @@ from confman_tui.settings.values import MAX_USERS
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 OPENING_S = 2.0
-"""Without a warm-up, these first seconds of a run are shown apart …"""
+"""Without a warm-up, a run's first seconds are reported separately."""
 OPENING_SHARE = 0.4
-"""… unless they are more than this share of the run."""
+"""The opening seconds are not reported separately if they exceed this share of the run."""
 _LATELY = 3
-"""How many of the last seconds' p99 define what counts as late."""
+"""The stall threshold follows the p99 of this many recent seconds."""
 _RUN_PERCENTS = (50.0, 90.0, 95.0, 99.0, 99.9, 99.99)
 
 
 class _Sums:
-    """What adds up over seconds. Latencies are kept by node; the run's are made of them when they are asked for."""
+    """The sums of several seconds' counts. Latencies are stored per node and operation, and merged on demand."""
 
     def __init__(self) -> None:
         self.latencies = defaultdict[tuple[str, OperationKind], LatencyCounts](LatencyCounts)
-        """By node and operation."""
         self.failed = Counter[tuple[str, OperationKind]]()
-        """How many failed, likewise."""
         self.named = defaultdict[str, LatencyCounts](LatencyCounts)
         self.named_failed = Counter[str]()
         self.uncorrected = LatencyCounts()
@@ -50,7 +48,6 @@ class _Sums:
         self.schedule_lag_s = 0.0
 
     def add(self, second: SecondCounts) -> None:
-        """Add one second."""
         for node, sent in second.by_node.items():
             for kind, counts in sent.items():
                 self.latencies[node, kind].add(counts.latencies)
@@ -65,7 +62,6 @@ class _Sums:
         self.schedule_lag_s = max(self.schedule_lag_s, second.schedule_lag_s)
 
     def merged(self, other: _Sums) -> _Sums:
-        """All of both."""
         whole = _Sums()
         for part in (self, other):
             for key, counts in part.latencies.items():
@@ -82,13 +78,12 @@ class _Sums:
         return whole
 
     def of(self, kinds: Collection[OperationKind] = tuple(OperationKind), node: str | None = None) -> LatencyCounts:
-        """The latencies of these operations, on one node or on all."""
+        """Return the latencies of these operations, on one node or on all."""
         return LatencyCounts.merged(
             *(counts for (sent_to, kind), counts in self.latencies.items() if kind in kinds and node in (None, sent_to))
         )
 
     def by_operation(self) -> dict[OperationKind, OperationOutcome]:
-        """The results of each operation that was sent."""
         sent = {kind for _, kind in self.latencies}
         return {kind: self._of_operation(kind) for kind in OperationKind if kind in sent}
 
@@ -101,7 +96,6 @@ class _Sums:
         return self.failed.total() + sum(counts.total for counts in self.latencies.values())
 
     def by_node(self) -> tuple[NodeOutcome, ...]:
-        """Each node's figures, as the run's outcome holds them."""
         return tuple(self._of_node(node) for node in sorted({node for node, _ in self.latencies}))
 
     def _of_node(self, node: str) -> NodeOutcome:
@@ -113,7 +107,7 @@ class _Sums:
 
 
 class RunTotals:
-    """Takes a run's seconds in order. The outcome is the sum of all samples without those of the warm-up."""
+    """Adds up a run's seconds, in order. The outcome is the sum of all samples except those of the warm-up."""
 
     def __init__(self, started: float, warmup_s: float = 0.0) -> None:
         self._started = started
@@ -133,12 +127,10 @@ class RunTotals:
 
     @property
     def requests(self) -> int:
-        """Requests of all seconds so far, those of the warm-up included."""
         return self._opening.requests + self._rest.requests
 
     @property
     def warm(self) -> bool:
-        """Whether the next second counts."""
         return not self._warmup_s or not self._opens(self._opened_until)
 
     def _opens(self, at: float) -> bool:
@@ -146,7 +138,7 @@ class RunTotals:
         return at < self._opening_ends - 0.0005
 
     def add(self, second: SecondCounts) -> SecondSample:
-        """Count the next second and give its figures. It belongs to the warm-up when it begins in it."""
+        """Add the next second and return its sample. A second that begins in the warm-up belongs to the warm-up."""
         opening = self._opens(second.start)
         (self._opening if opening else self._rest).add(second)
         if opening:
@@ -210,7 +202,7 @@ class RunTotals:
             self._stalled.update(second.stalled)
 
     def outcome(self, ended: float, *, stopped_early: bool) -> RunOutcome:
-        """The totals of all seconds so far; the files are the caller's to add."""
+        """Return the totals so far; the caller adds the files."""
         left_out = self._warmup_s > 0
         sums = self._rest if left_out else self._opening.merged(self._rest)
         started = self._opened_until if left_out else self._started
@@ -274,14 +266,14 @@ def _operation_outcome(counts: LatencyCounts, failed: int) -> OperationOutcome:
 
 
 def _operation_sample(counts: OperationCounts, known: tuple[int | None, int | None] | None) -> OperationSample:
-    """``known``: its p50 and p99 where the caller has them, which saves sorting on the load's thread."""
+    """Return the sample of one operation. ``known`` is its p50 and p99, if at hand, to save sorting on the load's
+    thread."""
     latencies = counts.latencies
     p50, p99 = known or (nearest_ranks(latencies, (50, 99)) if latencies else (None, None))
     return OperationSample(sum(latencies.values()), counts.failed, p50, p99, latencies)
 
 
 def _failures_of(failures: Mapping[Failure, int]) -> tuple[dict[Cause, int], dict[str, int]]:
-    """Failed requests by their causes, and by their texts."""
     causes: dict[Cause, int] = {}
     texts: dict[str, int] = {}
     for (_, cause, text), count in failures.items():

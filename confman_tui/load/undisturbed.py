@@ -12,14 +12,13 @@ _SWITCH_S = 0.00002
 
 @contextlib.contextmanager
 def undisturbed() -> Iterator[None]:
-    """Keep the rest of the process from holding up a run while it lasts.
+    """Shorten the GIL's switch interval and freeze existing objects for the duration of a run.
 
-    The interpreter lets a thread that computes keep the lock for 5 ms, and each system call of the engine gives it
-    away: while the screen is drawn, a request of four calls could wait 20 ms. So the lock changes hands every 0.02
-    ms (measured with `tests/benchmarks/drawing_cost.py`).
+    A computing thread holds the GIL for 5 ms, and each system call of the engine releases it: while the TUI is drawn, a
+    request of four calls could wait 20 ms. So the interval becomes 0.02 ms (see `tests/benchmarks/drawing_cost.py`).
 
-    A full garbage collection walks every object of the process, the screen's too, and holds up every request. So
-    objects that exist before a run are frozen (`gc.freeze`); those that were frozen before stay frozen.
+    A full garbage collection walks every object of the process, the TUI's too, and holds up every request. So existing
+    objects are frozen (`gc.freeze`); those that were frozen before stay frozen.
     """
     interval = sys.getswitchinterval()
     sys.setswitchinterval(_SWITCH_S)

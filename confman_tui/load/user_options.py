@@ -23,7 +23,6 @@ def apply_plan(user: Any, shared: RunContext) -> None:
 
 
 def client_options(user: Any, shared: RunContext) -> ClientOptions:
-    """The options according to a user's attributes."""
     headers = dict(user.default_headers or {})
     if user.client.auth_header:
         headers["Authorization"] = user.client.auth_header

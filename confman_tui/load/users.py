@@ -4,17 +4,14 @@ Under the stock command they read BENCH_API_KEY, BENCH_KEY_REGISTRY_FILE (a JSON
 BENCH_NAMESPACES (a JSON list, or separated by commas) and BENCH_PAYLOAD_SIZE (bytes, default 1024), and send to
 Locust's ``--host``.
 
-What a user does when a request failed: it pauses for 100 to 250 ms, like an honest client that tries again, instead of
-spinning at thousands of refused connections a second. The pause ends at once when the polling names another node to
-send to. While nobody is known to lead, writers go on trying the last leader at that pace, so that an outage shows as
-failed requests and not as silence.
+After a failed request a user backs off for 100 to 250 ms, like a real client, instead of spinning on refused
+connections. The back-off ends as soon as polling names another node. While no leader is known, writers keep trying the
+last leader, so that an outage shows as failed requests and not as silence.
 
-A request, even one that is sent twice because a node redirects it, is one event of Locust's, whose exception is a
-`confman_tui.load.causes.RequestFailure`. In Locust's statistics a read is a GET and a write a PUT, whatever the system
-calls them.
+Each request, even a redirected one, is one Locust event, whose exception is a `RequestFailure`. In Locust's statistics
+a read is a GET and a write a PUT, whatever the system calls them.
 
-In an open loop (`confman_tui.load.schedule`) a user sends when a request is due: it waits neither between requests nor
-after a failure, since the schedule goes on and sets the pace.
+In an open loop (`confman_tui.load.schedule`) a user sends when a request is due, without think time or back-off.
 """
 
 from __future__ import annotations
@@ -54,9 +51,8 @@ NETWORK_TIMEOUT_S = REQUEST_TIMEOUT_S
 MAX_REDIRECTS = 2
 """For subclasses that let Locust's own client follow redirects."""
 PAUSE_S = (0.1, 0.25)
-"""Least and most seconds between a failed request and the user's next one."""
+"""The minimum and maximum back-off after a failed request."""
 _STEP_S = 0.02
-"""How often a pausing user looks whether there is another node to send to."""
 _TROUBLE = frozenset(
     (Cause.REFUSED, Cause.RESET, Cause.TIMEOUT, Cause.NO_LEADER, Cause.NOT_REPLICATED, Cause.REDIRECTED_AGAIN)
 )
@@ -79,7 +75,7 @@ class ConfmanUser(FastHttpUser):
     write_share = 0.0
     """Share of writes, 0 to 1, unless the run sets its own."""
     pause_between_s = (0.0, 0.0)
-    """Least and most seconds between requests, unless the run sets its own."""
+    """The minimum and maximum think time, unless the run sets its own."""
 
     def __init__(self, environment: Any) -> None:
         shared = context.context_of(environment)
@@ -93,16 +89,15 @@ class ConfmanUser(FastHttpUser):
         self._exchange = Exchange(shared, options, self.is_answered_by, shared.client_for_user(options))
         # For subclasses: the current request, or the latest one.
         self.node = ""
-        """Base URL that it was sent to first."""
+        """The base URL that the request was sent to first."""
         self.write: Mutation | None = None
-        """While a write is in flight."""
         self.begun = 0.0
-        """On the clock `time.perf_counter`."""
+        """When the request began, by `time.perf_counter`."""
         self.failure: RequestFailure | None = None
         self.due = self.late_s = 0.0
-        """Open loop: when it was due, and how much later it began."""
+        """Open loop: when the request was due, and how much later it began."""
         self._paused_s = 0.0
-        """The pause after the latest request, if it failed. Think time runs during it."""
+        """The back-off after the latest request, if that failed. It counts towards the think time."""
         self._waiter: Any = None
         """Open loop: this user's place in the queue while it waits."""
         plan = shared.plan
@@ -113,15 +108,13 @@ class ConfmanUser(FastHttpUser):
 
     @property
     def redirect(self) -> Redirect | None:
-        """The redirect that the latest request followed."""
         return self._exchange.redirect
 
     def is_answered_by(self, body: bytes | None) -> bool:
-        """Whether the body of a 200 is what the current request asked for. Subclasses may check more."""
+        """Return whether the body of a 200 holds the current request's expected result. Subclasses may check more."""
         return self._exchange.asked.is_in(body)
 
     def wait_time(self) -> float:
-        """Seconds until the next request."""
         if self.shared.schedule is not None:
             return 0.0
         least, most = self._wait
@@ -149,7 +142,6 @@ class ConfmanUser(FastHttpUser):
 
     @task
     def one_request(self) -> None:
-        """One write or one read, and a pause when it failed."""
         shared = self.shared
         if shared.stopping:
             raise StopUser
@@ -186,7 +178,6 @@ class ConfmanUser(FastHttpUser):
             self._recover(failure, route, started)
 
     def _recover(self, failure: RequestFailure, route: Route, started: float) -> None:
-        """What follows a failed request."""
         shared, failed_at = self.shared, now()
         if shared.stopping:
             shared.stalls.end_wait(self.number, failed_at)
@@ -213,7 +204,6 @@ class ConfmanUser(FastHttpUser):
         event: dict[str, Any],
         begun: float,
     ) -> None:
-        """Tell everybody how a request ended."""
         took_s = time.perf_counter() - begun
         shared, exchange, ended = self.shared, self._exchange, now()
         del shared.in_flight[self.number]
@@ -256,11 +246,7 @@ class ConfmanUser(FastHttpUser):
         )
 
     def _wait_until_due(self, schedule: Schedule) -> float:
-        """Wait for the next request of an open loop; gives the time at which it is due.
-
-        Raises:
-            StopUser: the user was stopped meanwhile.
-        """
+        """Wait for an open loop's next request and return its due time. Raises StopUser if stopped meanwhile."""
         due = schedule.take(now())
         if due is None:
             self._waiter = waiter = schedule.waiter()
@@ -273,7 +259,7 @@ class ConfmanUser(FastHttpUser):
         return due
 
     def _choose_node(self, route: Route) -> str | None:
-        """Where to send next. Waits in short steps until a node is known; None when the run ends first."""
+        """Return the node for the next request, waiting until one is known; None if the run ends first."""
         shared = self.shared
         while True:
             node = route(shared.board.current, self.number)
@@ -282,7 +268,7 @@ class ConfmanUser(FastHttpUser):
             gevent.sleep(_STEP_S)
 
     def _pause(self, route: Route, failed: str) -> None:
-        """Pause after a failure, at most until the polls name another node to send to."""
+        """Sleep after a failure, at most until polling names another node than ``failed``."""
         shared = self.shared
         until = now() + random.uniform(*PAUSE_S)
         while not shared.stopping and (left := until - now()) > 0:
@@ -313,7 +299,7 @@ class MixedUser(ConfmanUser):
 
 @events.init.add_listener  # type: ignore[untyped-decorator]
 def _configure_from_variables(environment: Any, **_: Any) -> None:
-    """Only the stock command fires this (it uses Locust's global events): take the BENCH_ variables."""
+    """Build the run context from the BENCH_ variables. Only the stock command fires Locust's global events."""
     if context.context_of(environment) is not None:
         return
     shares = [getattr(user, "write_share", None) for user in environment.user_classes]

@@ -1,4 +1,4 @@
-"""Recognizes endpoints behind which different members respond, and keeps their polls from counting for one member."""
+"""Recognizes endpoints that are load balancers, and keeps their polls from being attributed to one member."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import Poll
 
 RECENT_S = 1.5
-"""How long one member's word on the leader counts while others respond."""
+"""How long one member's report of the leader counts while other members respond."""
 _SWITCHES = 2
 """One switch to another member is not enough: two restarted pods may have swapped their addresses."""
 
 
 class BalancerWatch:
-    """Turns the polls of a load balancer, gateway or proxy into those of an endpoint that only forwards requests."""
+    """Detects a load balancer, gateway or proxy by its changing responders, and rewrites its polls as a proxy's."""
 
     def __init__(self, membership: Membership) -> None:
         self.endpoints = set(membership.balancers)
@@ -25,7 +25,7 @@ class BalancerWatch:
         self._recent: dict[tuple[str, str], Poll] = {}
 
     def screen(self, poll: Poll, membership: Membership) -> Poll:
-        """Return a balancer's poll with the best recent news of the leader, and any other poll unchanged."""
+        """Return a balancer's poll with the best recent report of the leader, and any other poll unchanged."""
         responder, node = poll.own_name, poll.node
         if responder is None or poll.proxy:
             return poll

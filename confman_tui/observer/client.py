@@ -53,22 +53,18 @@ PROBE_STOPS_WITHIN_S = 4.0
 REGISTERS_STOP_WITHIN_S = 3.0
 ENDS_WITHIN_S = 1.0
 RESTART_S = 3.0
-"""Least seconds between two replacements of a process that ended by itself."""
 
 
 class Observer:
-    """Polls and probes from `start` to `stop`. Used on the event loop that starts it."""
+    """Starts, controls and restarts the observer's process. Used on the event loop that starts it."""
 
     polls = 0
-    """Polls so far."""
+    """The number of poll requests so far; the next two attributes count likewise."""
     probe_writes = 0
-    """Probe writes started so far."""
     scrapes = 0
-    """How often a node was asked for its metrics so far."""
     alert = False
-    """Whether the watch is alert, as last reported."""
     run_probe_s = 0.0
-    """`BookWrites.probe_s` of the next run."""
+    """`SetWriteLogging.probe_s` for the next run."""
     _probing = _booking = _closed = _began = False
     _alert_since = _alert_s = _booking_since = _spawned = 0.0
     _last_words = _registers_run = ""
@@ -92,20 +88,12 @@ class Observer:
         on_members: Callable[[MembersRead], None] = lambda read: None,
         command: Sequence[str] | None = None,
     ) -> None:
-        """
-        Args:
-            options: which nodes are watched, and how.
-            writes: gets the probe's writes.
-            write_times: when the load's writes started and were acknowledged, set by the program: the probe fills the
-                gaps.
-            on_poll: called with each poll; must return at once.
-            on_trouble: called with a sentence when the process ended by itself.
-            on_mode: called when the watch becomes alert (True) or calm, with the time and the first sign in words.
-            clock: the program's clock; the process uses the same one.
-            on_register: called with each finished operation on a register.
-            on_scrape: called with each scrape: every 5 s, or every second while the watch is alert.
-            on_members: called when the membership has changed.
-            command: stands for the process's command line (tests).
+        """``writes`` receives the probe's writes, which fill the gaps between the load's ``write_times``.
+
+        Callbacks must return at once. ``on_trouble`` gets a message when the process ended unexpectedly; ``on_mode``
+        whether polling became fast, when and why; ``on_register`` each finished register operation; ``on_scrape`` each
+        scrape (every 5 s, or 1 s while polling is fast); ``on_members`` each membership change. The process uses the
+        same ``clock``. Tests replace its command line with ``command``.
         """
         self._options = options
         self._writes, self._write_times = writes, write_times
@@ -120,14 +108,11 @@ class Observer:
         self._up = asyncio.Event()
         self._probe_stopped = asyncio.Event()
 
-    # -- life
+    # -- start and stop
 
     async def start(self) -> None:
-        """Start to poll. The probe begins only with `start_probe`, once writing is allowed.
-
-        Raises:
-            ClusterError: its process can't be started, or did not begin in time.
-        """
+        """Start polling; the probe waits for `start_probe`. Raises ClusterError if the process does not start in
+        time."""
         self._spawn()
         assert self._ended is not None
         waits = [asyncio.create_task(event.wait()) for event in (self._up, self._ended)]
@@ -171,7 +156,6 @@ class Observer:
         self._pipe.send(options)
 
     def _lost(self, process: ChildProcess, ended: asyncio.Event) -> None:
-        """Its output has ended."""
         ended.set()
         self._probe_stopped.set()
         self._registers_stopped.set()
@@ -220,17 +204,14 @@ class Observer:
 
     @property
     def pid(self) -> int | None:
-        """Of its process, None while there is none."""
         return None if self._process is None else self._process.pid
 
-    # -- calm or alert
+    # -- slow and fast polling
 
     def sign(self, reason: str) -> None:
-        """Make the watch alert, because something is or will be wrong."""
         self._send(BeAlert(reason))
 
     def alert_seconds(self) -> float:
-        """For how long the watch has been alert so far, in seconds."""
         return self._alert_s + (self._clock() - self._alert_since if self.alert else 0.0)
 
     def _on_mode_changed(self, alert: bool, at: float, reason: str) -> None:
@@ -242,18 +223,17 @@ class Observer:
         self._on_mode(alert, at, reason)
 
     def scrape_all(self) -> None:
-        """Ask each node for its metrics now."""
         self._send(ScrapeAll())
 
     # -- the probe
 
     def start_probe(self) -> None:
-        """Start to fill gaps between writes."""
+        """Start the probe, which writes whenever the load leaves a gap between its writes."""
         self._probing = True
         self._send(StartProbe())
 
     def book(self, booking: bool) -> None:
-        """Whether probe writes sent from now on get keys of their own and are logged."""
+        """Set whether probe writes from now on get unique keys and go into the write log."""
         if booking and not self._booking:
             self._booking_since = self._clock()
         self._booking = booking
@@ -271,7 +251,6 @@ class Observer:
                 await self._probe_stopped.wait()
 
     def is_spent_key(self, key: str) -> bool:
-        """Whether the probe wrote this key once and will not write it again."""
         present = self._run_ids[-1] if self._run_ids else ""
         return any(key.startswith(key_prefix(run_id)) for run_id in self._run_ids) and key != idle_key(present)
 
@@ -283,7 +262,6 @@ class Observer:
         self._send(StartRegisters(run_id))
 
     def drop_registers(self) -> None:
-        """Ask the process to stop that, without waiting."""
         if self._registers_run:
             self._registers_run = ""
             self._send(StopRegisters())
@@ -299,11 +277,10 @@ class Observer:
                 await self._registers_stopped.wait()
 
     def watch_return(self, node: str) -> None:
-        """That node was given back just now: be alert and, where the probe may write, see what it reads."""
+        """Poll fast for a node that was just restored and, if the probe may write, check when its reads catch up."""
         self._send(WatchReturn(node, secrets.token_hex(4)))
 
     def end_return(self, node: str) -> None:
-        """What it reads is known."""
         self._send(ReturnEnded(node))
 
     # -- messages

@@ -20,25 +20,24 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.systems.signs import Sign, Signs
 
 QUIET_S: Final = 5.0
-"""Time between two checks of a member while the cluster is quiet …"""
+"""The time between two checks of a member while the cluster is healthy."""
 TROUBLE_S: Final = 1.0
-"""… while it is not …"""
+"""The time between checks while polling is fast, the check fails, or the leader is unreachable."""
 CHANGED_S: Final = 0.1
-"""… and at least, after the leader or a node's state has changed."""
+"""The minimum time between checks after the leader or a node's state has changed."""
 TIMEOUT_S: Final = 2.0
 _NO_CHECK: Final = MemberCheck()
 
 
 @dataclass(slots=True)
 class _Checks:
-    """The checks of one endpoint."""
+    """The state of one endpoint's checks."""
 
     latest: MemberCheck = _NO_CHECK
     began: float = -inf
     ended: float = -inf
     reported: MemberCheck | None = None
     requests: int = 0
-    """Sent, and not yet counted in a poll."""
     task: asyncio.Task[None] | None = None
 
 
@@ -69,7 +68,8 @@ class MemberChecker:
         return replace(poll, check=checks.reported, requests=poll.requests + requests)
 
     def start_if_due(self, poll: Poll, view: ClusterView, *, alert: bool) -> None:
-        """Check the node that was just polled, unless it has said itself that it can't serve."""
+        """Start a check of the node that was just polled, if one is due and the node has not said that it can't
+        serve."""
         checks, silent = self._checks[poll.node], poll.kind is PollKind.TIMEOUT
         if checks.task is not None or not (silent or (poll.ready and not poll.learner)):
             return
@@ -80,7 +80,6 @@ class MemberChecker:
             checks.task = asyncio.create_task(self._check(poll.node, silent), name=f"check {poll.node}")
 
     async def stop(self) -> None:
-        """Cancel the checks in flight, and close the connections."""
         tasks = [checks.task for checks in self._checks.values() if checks.task is not None]
         for task in tasks:
             task.cancel()
@@ -102,7 +101,8 @@ class MemberChecker:
             checks.task = None
 
     async def _ask(self, node: str, sign: Sign) -> bool | None:
-        """A timeout counts as a failure unless this process stood still. A broken connection shows nothing."""
+        """Return whether the check passes, or None after a broken connection or a timeout while this process was
+        paused."""
         asked, began = sign.request, self._clock()
         self._checks[node].requests += 1
         request = httpx.Request(asked.method, node + asked.path, content=asked.body, headers=asked.headers)

@@ -1,4 +1,4 @@
-"""Keeps the membership current while the nodes are polled, and screens out nodes of other clusters."""
+"""Keeps the membership current while the nodes are polled, and filters out nodes of other clusters."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
 
 EVERY_S = 1.0
 EVERY_POLLS = 4
-"""The member list is read at most once in `EVERY_S`, and at most once in this many polls of a node."""
+"""The member list is read at most once in this many polls of a node."""
 UNREADABLE_EVERY_S = 30.0
-"""The interval while it has never been readable: a server may log each denied request."""
+"""The interval while the member list has never been readable: a server may log each denied request."""
 
 
 class MemberWatch:
-    """Driven by the polls, so that it has no timer of its own."""
+    """Re-reads the member list and checks each node's cluster identity. Driven by the polls, without its own timer."""
 
     def __init__(
         self,
@@ -43,9 +43,8 @@ class MemberWatch:
         self._system = client.system if isinstance(client.system, ListsMembers) else None
         self._identity = set(membership.identity)
         self._raft_ids = {m.endpoint: m.raft_id for m in membership.members if m.endpoint and membership.reported}
-        """What each endpoint called itself when it last belonged to this cluster."""
+        """The Raft ID that each endpoint reported when it last belonged to this cluster."""
         self._voted: set[str] = set()
-        """The Raft IDs of all that were seen to have a vote."""
         self._responding: set[str] = set()
         self._foreign: set[str] = set()
         self._proxies = set(membership.proxies)
@@ -54,8 +53,10 @@ class MemberWatch:
         self._reading: asyncio.Task[None] | None = None
 
     def screen(self, poll: Poll) -> Poll:
-        """The poll itself, or a failed one if a node of another cluster responded. A voter that has lost its vote is
-        no learner, but not ready: the cluster can't spare another one yet."""
+        """Return the poll, or a failed poll if a node of another cluster responded.
+
+        A former voter that is now a learner is reported as not ready: the cluster can't spare another voter yet.
+        """
         self._responding.discard(poll.node)
         if self._system is None or poll.own_name is None:
             return poll
@@ -85,7 +86,8 @@ class MemberWatch:
         return any(self._raft_ids[url] == poll.own_name for url in self._responding)
 
     def read_if_due(self, poll: Poll, view: ClusterView, poll_s: float) -> bool:
-        """Start to read the member list from the node that was just polled, if it is time and no node knows better."""
+        """Start reading the member list from the polled node, if due and no node is better informed. Return whether it
+        did."""
         if self._system is None or view.at < self._due or self._reading is not None or poll.own_name is None:
             return False
         # A node without a leader may have an outdated list, which is only better than none.
@@ -96,7 +98,6 @@ class MemberWatch:
         return True
 
     async def stop(self) -> None:
-        """Cancel the request in flight."""
         if (reading := self._reading) is not None:
             reading.cancel()
             await asyncio.gather(reading, return_exceptions=True)

@@ -25,23 +25,20 @@ class ObserverOptions:
     api_key: str = field(repr=False)
     pace: WatchPace
     run_id: str = ""
-    """Set by `Observer`, as the next two. Distinguishes this observer's probe keys from any other's."""
+    """Distinguishes this observer's probe keys from any other's. `Observer` sets this and the next two fields."""
     clock_offset: float = 0.0
     """Seconds from the machine's monotonic clock to the program's clock."""
     write_times: int = -1
     """Descriptor of the program's `SharedWriteTimes`, which the process inherits."""
     probe_timeout_s: float = PROBE_TIMEOUT_S
-    """Deadline of one of the probe's writes, in seconds."""
     tls: TlsOptions = MACHINE_CAS
-    """Which certificates are accepted."""
     registers: RegisterPace = DEFAULT_PACE
-    """How often registers are written and read, where that is asked for."""
     metrics: bool = True
-    """Whether the nodes are asked for their metrics."""
+    """Whether the nodes' metrics are scraped."""
     access: Access = CONFMANS_ACCESS
-    """What the nodes are, and who asks them."""
+    """The system, protocol, account and read consistency."""
     membership: Membership | None = None
-    """As last read, with ``nodes`` as its endpoints; None: they are the voters."""
+    """The membership as last read, with ``nodes`` as its endpoints; None: ``nodes`` are the voters."""
     discover: bool = False
     """Whether members that join get an endpoint."""
 
@@ -50,15 +47,15 @@ class ObserverOptions:
 
 
 class StartProbe(msgspec.Struct, frozen=True, tag=True):
-    """Start to fill gaps between writes."""
+    """Start the probe, which writes whenever the load leaves a gap between its writes."""
 
 
 class StopProbe(msgspec.Struct, frozen=True, tag=True):
-    """Send no further probe writes; `ProbeStopped` when those in flight have ended."""
+    """Send no further probe writes; `ProbeStopped` follows when those in flight have ended."""
 
 
 class BookWrites(msgspec.Struct, frozen=True, tag=True):
-    """Whether probe writes get their own keys from now on, and are recorded in the log."""
+    """Set whether probe writes get unique keys and go into the write log (``booking``), as they do during a run."""
 
     booking: bool
     probe_s: float = 0.0
@@ -66,7 +63,7 @@ class BookWrites(msgspec.Struct, frozen=True, tag=True):
 
 
 class BeAlert(msgspec.Struct, frozen=True, tag=True):
-    """Make the watch alert, because something is or will be wrong."""
+    """Switch to fast polling, because of a current or expected problem."""
 
     reason: str
 
@@ -75,30 +72,28 @@ class StartRegisters(msgspec.Struct, frozen=True, tag=True):
     """Start to write and read registers."""
 
     run_id: str
-    """Distinguishes their keys and values from those of other runs."""
+    """Distinguishes the registers' keys and values from those of other runs."""
 
 
 class StopRegisters(msgspec.Struct, frozen=True, tag=True):
-    """Stop that; `RegistersStopped` follows when operations in flight have ended."""
+    """Stop the register workload; `RegistersStopped` follows when the operations in flight have ended."""
 
 
 class WatchReturn(msgspec.Struct, frozen=True, tag=True):
-    """A node was given back to the cluster: be alert, and read from it what is written meanwhile, where the probe may
-    write."""
+    """Poll fast for a node that was just restored and, if the probe may write, check when its reads catch up."""
 
     node: str
     run_id: str
-    """As that of `StartRegisters`."""
 
 
 class ReturnEnded(msgspec.Struct, frozen=True, tag=True):
-    """Its reads are known: do so no longer."""
+    """End `TrackRecovery` for a node whose recovery has been measured."""
 
     node: str
 
 
 class ScrapeAll(msgspec.Struct, frozen=True, tag=True):
-    """Ask each node for its metrics now, because a run begins or has ended: its figures count from then to then."""
+    """Scrape each node now, because a run begins or has ended: its node metrics cover the time between the two."""
 
 
 ToObserver = (
@@ -131,20 +126,20 @@ class MembersRead(msgspec.Struct, frozen=True, tag=True):
     """The member list was requested."""
 
     membership: Membership | None
-    """None unless it changed."""
+    """None unless the membership has changed."""
     at: float
     uncertainty_s: float
-    """Time since it was last read."""
+    """Seconds since the member list was last read."""
 
 
 class NodeScraped(msgspec.Struct, frozen=True, tag=True):
-    """A node was asked for its metrics."""
+    """A scrape of a node's metrics has ended."""
 
     scrape: NodeScrape
 
 
 class ModeChanged(msgspec.Struct, frozen=True, tag=True):
-    """The watch became alert or calm."""
+    """Polling became fast (``alert``) or slow."""
 
     alert: bool
     at: float
@@ -152,7 +147,7 @@ class ModeChanged(msgspec.Struct, frozen=True, tag=True):
 
 
 class ProbeWriteStarted(msgspec.Struct, frozen=True, tag=True):
-    """See `OperationSink.started`."""
+    """A probe write is being sent."""
 
     at: float
 

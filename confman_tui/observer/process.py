@@ -63,10 +63,9 @@ EXIT_CRASHED = 1
 
 
 class Watch:
-    """The work of the process."""
+    """Runs the poller, probe, scraper and member checks, and reports their results to the program."""
 
     def __init__(self, options: ObserverOptions, send: Callable[..., None]) -> None:
-        """``send`` takes any number of messages to the program."""
         offset, monotonic = options.clock_offset, time.monotonic
         self._clock: Clock = lambda: offset + monotonic()
         self._outbox = Outbox(send)
@@ -77,7 +76,6 @@ class Watch:
         self._may_write = False
         """Whether writes besides the load's are allowed: the probe was started and is not off."""
         self._returning: set[str] = set()
-        """Nodes whose return is being measured; until that is over, the watch stays alert."""
         self._mode = WatchMode(self._clock())
         self._writes = ReportedWrites(self._outbox, SharedWriteTimes(options.write_times), self._clock, self._on_sign)
         tls, system = context_for(options.nodes, options.tls), SYSTEMS[options.access.system]
@@ -142,13 +140,11 @@ class Watch:
         )
 
     def start(self) -> None:
-        """Begin to poll."""
         self._outbox.put(Polling(), at_once=True)
         self._report_mode()
         self._poller.start()
 
     async def obey(self, message: ToObserver) -> None:
-        """Handle a message from the program."""
         match message:
             case StartProbe():
                 self._may_write = self._pace.probe_s != 0
@@ -182,7 +178,6 @@ class Watch:
                 await self._registers.stop(node)
 
     async def close(self) -> None:
-        """End everything."""
         await self._members.stop()
         await self._poller.stop()
         await self._lists.stop()
@@ -195,12 +190,12 @@ class Watch:
         await self._client.aclose()
 
     def _worth_writing_to(self) -> Sequence[str]:
-        """The leader if known, else the nodes that answer, else all."""
+        """Return the leader if it is known, else the nodes that respond, else all nodes."""
         view = self._machine.view(self._clock())
         return (view.write_endpoint,) if view.write_endpoint else self._serving()
 
     def _serving(self) -> Sequence[str]:
-        """The endpoints that may get writes: those that respond or, if none does, all."""
+        """Return the endpoints that may get writes: those that respond or, if none does, all."""
         membership, answering = self._machine.membership, self._machine.view(self._clock()).answering
         serving = membership.serving or membership.removed or membership.endpoints
         return [url for url in serving if url in answering] or serving
@@ -216,11 +211,11 @@ class Watch:
 
     def _read_members(self, poll: Poll, view: ClusterView) -> None:
         if self._members.read_if_due(poll, view, self._poller.poll_s) and not self._mode.alert:
-            # The request replaces one poll, of a follower if there is one, so that a calm cluster gets no more.
+            # The request replaces one poll, of a follower if there is one, so that a healthy cluster gets no more.
             followers = [url for url in view.ready if url != view.leader] or [poll.node]
             self._poller.skip(followers[int(view.at) % len(followers)])
 
-    # -- calm or alert
+    # -- slow and fast polling
 
     def _last_write(self) -> float | None:
         as_needed = self._mode.alert and self._pace.probe_s is None
@@ -281,8 +276,10 @@ class Watch:
 
 
 def _give_way(calm: bool) -> None:
-    """While calm, let a poll wait for a free core instead of taking one from the load or a node (Linux's batch class
-    never pre-empts on wake-up; sched(7)). While alert, polls run at once."""
+    """Let polls wait for a free core instead of taking one from the load or a node, or undo that.
+
+    Linux's batch class never pre-empts on wake-up; see sched(7).
+    """
     with suppress(AttributeError, OSError):  # not available outside Linux, or not allowed
         os.sched_setscheduler(0, os.SCHED_BATCH if calm else os.SCHED_OTHER, os.sched_param(0))
 
@@ -303,7 +300,6 @@ async def live(options: ObserverOptions, sink: int) -> None:
 
 
 def main() -> None:
-    """The process's life."""
     end_with_program()
     sink = keep_output_for_messages()
     last_words = os.dup(sink)

@@ -1,4 +1,4 @@
-"""Registers in the observer's process: workloads with clients of their own, reported to the program."""
+"""Runs the register workloads in the observer's process, each with its own client, and reports their operations."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from confman_tui.observer.reports import Outbox
 from confman_tui.workloads.registers import TIMEOUT_S, RegisterWorkload
 
 RETURN_WRITES_PER_S = 10.0
-"""How often the register is written that shows whether a node that has returned has caught up."""
+"""The write rate of the register that shows whether a recovering node has caught up."""
 _OF_RUN = ""
 
 
 class ReportedRegisters:
-    """Starts and stops workloads: one that reads from all nodes, and one for each node that has just returned."""
+    """Starts and stops register workloads: the run's, which reads from all nodes, and one for each recovering node."""
 
     def __init__(
         self,
@@ -30,15 +30,8 @@ class ReportedRegisters:
         tls: ssl.SSLContext | None,
         others: Mapping[str, str],
     ) -> None:
-        """
-        Args:
-            options: the observer's.
-            writers_nodes: returns the nodes to try writing to, the best first; at least one.
-            outbox: sends to the program.
-            clock: the program's.
-            tls: which certificates are accepted; None: none.
-            others: other names of nodes (`NodeNames.others`), which may go on growing.
-        """
+        """``writers_nodes`` returns at least one node to write to, the best first. With ``tls`` None, no certificate is
+        accepted. ``others`` maps aliases to nodes, and may keep growing."""
         self._options = options
         self._writers_nodes = writers_nodes
         self._outbox = outbox
@@ -46,15 +39,13 @@ class ReportedRegisters:
         self._tls = tls
         self._others = others
         self._running: dict[str, tuple[RegisterWorkload, ConfmanClient]] = {}
-        """By recovering node, and `_OF_RUN`."""
+        """Workloads by recovering node; the run's is under `_RUN_WORKLOAD`."""
 
     async def start(self, run_id: str, nodes: Sequence[str], *, alert: bool) -> None:
-        """Start the registers of a run, read from these nodes."""
         await self._begin(_OF_RUN, nodes, run_id, self._options.registers)
         self.set_alert(alert)
 
     def set_alert(self, alert: bool) -> None:
-        """Speed up the run's registers while polling is fast."""
         if _OF_RUN in self._running:
             self._running[_OF_RUN][0].set_alert(alert)
 
@@ -71,7 +62,6 @@ class ReportedRegisters:
             await client.aclose()
 
     async def end_returns(self) -> None:
-        """Stop those of all recovering nodes."""
         for node in self._running.keys() - {_OF_RUN}:
             await self.stop(node)
 

@@ -1,4 +1,4 @@
-"""Collects the observer's reports, so that they wake the program less often."""
+"""Batches the observer's reports, so that they wake the program less often."""
 
 from __future__ import annotations
 
@@ -18,29 +18,27 @@ from confman_tui.observer.messages import (
 )
 
 REPORT_WITHIN_S = 0.04
-"""How long a message without news waits for others, because each one sent wakes the program."""
+"""How long a message that shows no change may wait for others."""
 CALM_REPORT_WITHIN_S = 0.5
-"""The same while the watch is calm, for polls that show no change."""
+"""The same delay while polling is slow during a run without probe writes."""
 ACKNOWLEDGED_LATELY_S = 0.2
 """The load's acknowledgements are recorded twenty times a second; if the last one is older than this, none are
 coming."""
 LATELY = 10
-"""How many of the last acknowledged probe writes define what counts as a late one."""
+"""The stall threshold follows the latency of this many recent acknowledged probe writes."""
 
 
 class Outbox:
-    """Collects messages, and sends them in order."""
+    """Batches messages to the program, and sends them in order."""
 
     def __init__(self, send: Callable[..., None]) -> None:
-        """``send`` takes any number of messages."""
         self._send = send
         self.within_s = REPORT_WITHIN_S
-        """How long a message without news may wait, in seconds."""
         self._waiting: list[ToProgram] = []
         self._timer: asyncio.TimerHandle | None = None
 
     def put(self, message: ToProgram, *, at_once: bool = False) -> None:
-        """Send a message with all waiting ones, at once or within `within_s`."""
+        """Queue a message, and send the whole queue at once or within `max_delay_s`."""
         self._waiting.append(message)
         if at_once:
             self.flush()
@@ -48,7 +46,6 @@ class Outbox:
             self._timer = asyncio.get_running_loop().call_later(self.within_s, self.flush)
 
     def flush(self) -> None:
-        """Send the waiting messages."""
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
@@ -58,16 +55,10 @@ class Outbox:
 
 
 class ReportedWrites:
-    """Implements `OperationSink`: reports to the program."""
+    """The probe's `OperationSink`: reports its writes to the program, and notices failed or stalled writes."""
 
     def __init__(self, outbox: Outbox, load: SharedWriteTimes, clock: Clock, on_sign: Callable[[str], None]) -> None:
-        """
-        Args:
-            outbox: sends to the program.
-            load: when the load's writes were started and acknowledged.
-            clock: the program's.
-            on_sign: called when a probe write failed, or has been in flight for too long.
-        """
+        """``load`` has the times of the load's writes. ``on_trouble`` is called when a probe write fails or stalls."""
         self._outbox = outbox
         self._load = load
         self._clock = clock
@@ -77,37 +68,33 @@ class ReportedWrites:
         """The start of the latest probe write that was acknowledged."""
         self._well = False
         self._took: deque[float] = deque(maxlen=LATELY)
-        """How long the last acknowledged probe writes took, in seconds."""
         self._flying: dict[float, asyncio.TimerHandle] = {}
-        """Timers that notice late probe writes, by the write's start."""
 
     @property
     def late_s(self) -> float:
-        """For how long a probe write may be in flight before that is a sign of trouble, in seconds."""
         return late_write_s(max(self._took, default=None))
 
     def last_started(self) -> float | None:
-        """When the last write of any source was started."""
         return max(self._started, self._load.started) or None
 
     def last_useful(self) -> float | None:
-        """As `last_started`, but the load's writes only count while some are acknowledged. Otherwise users that keep
-        trying a dead leader would keep the probe from finding the new one."""
+        """Return `last_started`, but ignore the load's writes while none is being acknowledged.
+
+        Otherwise users that keep trying a dead leader would keep the probe from finding the new leader.
+        """
         flows = self._clock() - self._load.acknowledged < ACKNOWLEDGED_LATELY_S
         return max(self._started, self._load.started if flows else 0.0) or None
 
     def last_acknowledged_start(self) -> float:
-        """The start of the latest acknowledged write of any source; 0: there was none."""
+        """Return the start of the latest acknowledged write of the probe or the load, or 0."""
         return max(self._acknowledged, self._load.acknowledged_start)
 
     def started(self, at: float) -> None:
-        """A probe write is being sent."""
         self._started = at
         self._outbox.put(ProbeWriteStarted(at))
         self._flying[at] = asyncio.get_running_loop().call_later(self.late_s, self._on_sign, "a probe write is stalled")
 
     def ended(self, write: Operation) -> None:
-        """A probe write has ended."""
         late = self._flying.pop(write.start, None)
         if late is not None:
             late.cancel()

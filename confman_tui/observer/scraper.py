@@ -1,5 +1,7 @@
-"""Reads the nodes' metrics rarely, one node at a time and halfway between two health polls: parsing an answer takes a
-few ms, which must not count towards a poll's latency."""
+"""Scrapes the nodes' metrics, one node at a time and halfway between two health polls.
+
+Parsing a response takes a few ms, which must not count towards a poll's latency.
+"""
 
 from __future__ import annotations
 
@@ -24,16 +26,15 @@ from confman_tui.settings.values import size_words
 from confman_tui.systems.interface import Metrics
 
 CALM_S: Final = 5.0
-"""Time between two scrapes of a node while the watch is calm …"""
+"""The time between two scrapes of a node while polling is slow."""
 ALERT_S: Final = 1.0
-"""… and while it is alert."""
 WITHOUT_METRICS_S: Final = 60.0
-"""A node that has no metrics is asked again after this long: it may have been replaced by a newer one."""
+"""A node without metrics is scraped again after this long: it may have been replaced by a newer version."""
 TIMEOUT_S: Final = 1.0
 
 
 class _NoMetricsError(Exception):
-    """The node's answer has no metrics; the message continues a sentence that starts with the node's name."""
+    """The node's response has no metrics; the message continues a sentence that starts with the node's name."""
 
     def __init__(self, text: str, hint: str = "") -> None:
         super().__init__(text)
@@ -52,23 +53,18 @@ class _NodeScraper:
         self._identity = identity
         self._headers = {"Accept": "text/plain", "Accept-Encoding": "identity", "Connection": "close"}
         self.busy = False
-        """Whether it is being scraped or is about to be."""
         self._clock = clock
         self._transport = LightTransport(tls)
         self._asked = float("-inf")
-        """When it was last asked, in seconds on the program's clock."""
         self.has_metrics = True
-        """False if its last answer had none."""
         self._before: tuple[float, NodeTotals] | None = None
-        """Its last totals, with the time of their request."""
+        """The time of the last successful scrape, and its totals."""
 
     def due(self, alert: bool) -> float:
-        """When to ask it again."""
         every = ALERT_S if alert else CALM_S
         return self._asked + (every if self.has_metrics else WITHOUT_METRICS_S)
 
     async def scrape(self) -> NodeScrape:
-        """Scrape the node once."""
         began = self._asked = self._clock()
         try:
             async with asyncio.timeout(TIMEOUT_S):
@@ -82,7 +78,7 @@ class _NodeScraper:
         except TimeoutError:
             return NodeScrape(self.node, self._clock(), "timed out")
         except Exception as error:
-            # The error becomes the scrape's result: a defect here must not end the watch.
+            # The error becomes the scrape's result: a defect here must not end the observer.
             return NodeScrape(self.node, self._clock(), classify(error)[1])
         self.has_metrics = True
         before, self._before = self._before, (began, totals)
@@ -90,7 +86,7 @@ class _NodeScraper:
         return NodeScrape(self.node, ended, activity=activity, health=self._health.read(body, totals.flushes, ended))
 
     async def _ask(self) -> bytes:
-        """The body of its answer. Raises _NoMetricsError, TimeoutError, httpx.HTTPError."""
+        """Return the response's body. Raises _NoMetricsError, TimeoutError or httpx.HTTPError."""
         if not self._metrics.path:
             raise _NoMetricsError("has no metrics that this program reads", "")
         request = httpx.Request("GET", self.node + self._metrics.path, headers=self._headers)
@@ -111,7 +107,7 @@ class _NodeScraper:
 
 
 class Scraper:
-    """Scrapes each node when it is due, after it has answered a poll, so that a node that is down is not asked."""
+    """Scrapes each node when it is due, but only after a successful poll, so that a node that is down is left alone."""
 
     def __init__(
         self,
@@ -123,15 +119,8 @@ class Scraper:
         metrics: Metrics,
         identity: Mapping[str, str] | None = None,
     ) -> None:
-        """
-        Args:
-            nodes: base URLs.
-            report: takes each scrape; must return at once.
-            clock: the program's.
-            tls: which certificates are accepted; None: none.
-            metrics: what the nodes have.
-            identity: headers with the key, for nodes that want it.
-        """
+        """``report`` gets each scrape and must return at once. With ``tls`` None, no certificate is accepted.
+        ``identity`` holds the headers with the API key, for nodes that require it."""
         tls = tls if tls is not None else plain_context()
         self._scraper_for: Callable[[str], _NodeScraper] = lambda node: _NodeScraper(
             node, clock, tls, metrics, identity or {}
@@ -141,16 +130,14 @@ class Scraper:
         self._report = report
         self._clock = clock
         self._next: asyncio.TimerHandle | None = None
-        """The timer of the next scrape."""
         self._tasks: set[asyncio.Task[None]] = set()
 
     def add(self, nodes: Iterable[str]) -> None:
-        """Also scrape those of these nodes that are new."""
         self._nodes |= {node: self._scraper_for(node) for node in nodes if node not in self._nodes}
 
     def polled(self, node: str, poll_s: float, alert: bool) -> None:
-        """The node has answered a poll; the next one is due ``poll_s`` later. It is scraped in between if it is due and
-        no other node is scraped then."""
+        """Schedule a due scrape of a node that has just responded, halfway to its next poll, unless another is
+        scheduled."""
         scraper = self._nodes[node]
         # The next opportunity may be as late as this one is early.
         if self._next is None and not scraper.busy and self._clock() + poll_s >= scraper.due(alert):
@@ -158,7 +145,6 @@ class Scraper:
             self._next = asyncio.get_running_loop().call_later(poll_s / 2, self._begin, scraper)
 
     def scrape_all(self, nodes: Iterable[str]) -> None:
-        """Scrape these nodes now, due or not."""
         for scraper in (self._nodes[node] for node in nodes):
             if scraper.has_metrics and not scraper.busy:
                 scraper.busy = True
@@ -180,7 +166,7 @@ class Scraper:
             scraper.busy = False
 
     async def stop(self) -> None:
-        """End; nothing is reported after it."""
+        """Cancel all scrapes; nothing is reported afterwards."""
         if self._next is not None:
             self._next.cancel()
         for task in self._tasks:

@@ -1,4 +1,4 @@
-"""The messages between the program and the process of watchers and leases."""
+"""The messages between the program and the process that runs watchers and lease holders."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ MODULE = "confman_tui.observer.stream_process"
 
 @dataclass(frozen=True, slots=True)
 class StreamOptions:
-    """The first message to the process."""
+    """The settings of the stream process: the first message to it."""
 
     members: tuple[str, ...]
     api_key: str = field(repr=False)
@@ -42,7 +42,7 @@ class Finish(msgspec.Struct, frozen=True, tag=True):
 
 
 class StreamReport(msgspec.Struct, frozen=True):
-    """What happened since the last report."""
+    """The stream process's operations and metrics since its last report."""
 
     operations: list[Operation]
     sample: StreamSample | None = None

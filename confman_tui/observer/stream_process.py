@@ -117,7 +117,6 @@ class _Streams:
 
 
 def main() -> None:
-    """Run until the work is finished or the standard input ends."""
     end_with_program()
     sink = keep_output_for_messages()
     try:

@@ -1,2 +1,1 @@
-"""Results of runs: their values (`model`), figures computed from them (`statistics`), texts (`tables`) and files
-(`files`)."""
+"""Results of runs: their data model, statistics, tables, graphs, files and reports."""

@@ -1,8 +1,4 @@
-"""The account of a run: what happened to its cluster, in order, with exact times.
-
-It is made from the recorded events, while they come or from the run's file. Timeline, log, tables and reports are views
-of it.
-"""
+"""The timeline of a run: what happened to its cluster, in order, built from live or recorded events."""
 
 from __future__ import annotations
 
@@ -36,43 +32,38 @@ from confman_tui.results.roles import MOST_KEPT, Roles
 from confman_tui.settings.fault_kinds import HURTING, done_words
 
 Name = Callable[[str | None], str]
-"""A front end's name for a node (base URL); None: an unknown node."""
+"""Maps a node's base URL (None for an unknown node) to its display name."""
 _ENDING_S = 1.0
-"""An outage whose end is not confirmed this long after it was none."""
+"""An outage whose end is not confirmed within this time is dropped."""
 _NEAR_S = 1.0
-"""A fault explains an outage that began at most this long before or after it: a request was under way when it struck,
-or the next one came late."""
+"""A fault explains an outage that began within this time of it, since requests may be in flight or late."""
 
 
 class Account:
-    """Takes the events of a run, or of a screen, in order; its memory is bounded."""
+    """Collects faults, elections, recoveries and write downtime from session events, in bounded memory."""
 
     def __init__(self) -> None:
         self.faults: deque[Fault] = deque(maxlen=MOST_KEPT)
-        """The faults, and what undid them."""
         self.elections: list[Election] = []
-        """With their latest figures, as are the returns."""
         self.returns: list[NodeReturn] = []
         self.windows: deque[WriteWindow] = deque(maxlen=MOST_KEPT)
-        """The periods without writes that are over."""
+        """Finished periods of write downtime."""
         self.streams: list[StreamSample] = []
         self.watched = Watched()
         self.roles = Roles()
         self._open: WriteWindow | None = None
         self._ending: WriteWindow | None = None
-        """One that the first acknowledgement has ended, until `WindowClosed` says how long it was."""
+        """Downtime that an acknowledgement has ended, until `WindowClosed` gives its exact length."""
         self._abandoned: deque[WriteWindow] = deque(maxlen=MOST_KEPT)
-        """Those that lasted when nobody tried to write any more, up to then."""
+        """Downtime that was still open when write attempts ceased, cut off at that moment."""
 
     def copy(self) -> Account:
-        """An independent copy."""
         kept = copy(self)
         for name in ("faults", "windows", "streams", "watched", "roles", "_abandoned"):
             setattr(kept, name, getattr(self, name).copy())
         return kept
 
     def take(self, event: object) -> None:
-        """Take an event; those that say nothing of the cluster are ignored."""
         match event:
             case FaultCaused(fault):
                 self.faults.append(fault)
@@ -104,14 +95,14 @@ class Account:
                 self.roles.take(view)
 
     def extend_to(self, end: float) -> None:
-        """Let the last states and findings last until ``end``: a watch records changes only."""
+        """Extend the last node states and health findings to ``end``, since monitoring records only changes."""
         if (view := self.watched.view) is not None and view.at < end:
             self.roles.take(replace(view, at=end))
         if (health := self.watched.health.latest) is not None and health.at < end:
             self.watched.health.take(replace(health, at=end))
 
     def member_name(self, node: str | None) -> str:
-        """The node's member name or, if it has none of its own, its address."""
+        """Return the node's member name, or its address if it has no unique name."""
         members = health.members if (health := self.watched.health.latest) is not None else ()
         name = next((member.name for member in members if node and member.endpoint == node), "")
         is_its_own = name and ":" not in name and sum(member.name == name for member in members) == 1
@@ -129,17 +120,16 @@ class Account:
             self._abandoned.append(replace(before, end=event.at))
 
     def _supersede(self, window: WriteWindow) -> None:
-        """Forget what was abandoned too early: a write was in flight all the time."""
+        """Forget downtime that was abandoned too early: a write was in flight all the time."""
         while self._abandoned and self._abandoned[-1].start >= window.start - _NEAR_S:
             self._abandoned.pop()
 
     def faults_between(self, start: float, end: float) -> tuple[Fault, ...]:
-        """What was done to nodes within this stretch."""
         return tuple(fault for fault in self.faults if start <= fault.at < end)
 
     def outages(self, began: float, ended: float, now: float | None = None) -> tuple[Outage, ...]:
-        """The periods without writes that touch this stretch, uncut and in order, each with its own cause. One whose
-        end is not known counts up to ``now``, which is the stretch's end unless it is given."""
+        """Return the outages that overlap the interval, uncut and in order. Open ones last until ``now`` or
+        ``ended``."""
         now = ended if now is None else now
         unsettled = filter(None, (*self._abandoned, self._ending, self._open))
         windows = (*self.windows, *(replace(one, end=None) if (one.end or now) > now else one for one in unsettled))
@@ -163,9 +153,10 @@ class Account:
         return Outage(start, end - start, window.uncertainty_s, fault, cause, lasting=window.end is None)
 
     def interruptions(self, start: float, end: float, now: float) -> list[tuple[float, float, float]]:
-        """(start, end, seconds) of the stretches without a leader or without writes that touch this one, joined where
-        they overlap. ``seconds`` is the longest outage in it or, when there was none, how long nobody led; it does not
-        change while the stretch leaves the picture."""
+        """Return (start, end, seconds) of the merged leaderless or write-downtime periods that overlap the interval.
+
+        ``seconds`` is the period's longest outage, or else its leaderless time, and is not cut to the interval.
+        """
         spans = [(one.start, one.end, one.seconds) for one in self.outages(start, end, now)]
         earliest = min(start, spans[0][0]) if spans else start
         led = self.roles.leader.between(earliest - 3600.0, self.roles.known_until or start)
@@ -179,13 +170,13 @@ class Account:
 
 
 def led_at(election: Election) -> float:
-    """When the new leader was seen to lead or, without one, the last step that was seen."""
+    """Return when the new leader was first seen to lead or, without a winner, the time of the last step seen."""
     steps = (election.serving_s, election.claim_s, election.term_s, election.lost_s)
     return election.origin + next((after for after in steps if after is not None), 0.0)
 
 
 def outages_by_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
-    """The periods without writes in results of early versions, which only measured them with elections."""
+    """Derive outages for results of early versions, which measured write downtime only during elections."""
     return tuple(
         Outage(
             start=one.origin + (one.first_write_s or one.without_writes_s) - one.without_writes_s,
@@ -199,28 +190,26 @@ def outages_by_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
     )
 
 
-# -- in order and in words
+# -- incidents and their texts
 
 
 class Kind(StrEnum):
-    """The kind of thing that happened."""
+    """The category of an entry in a run's timeline."""
 
     FAULT = "fault"
     LOST = "lost"
-    """The leader was lost."""
     ELECTION = "election"
     OUTAGE = "outage"
-    """Writes became impossible."""
     RETURN = "return"
     LOAD = "load"
     """The rate was changed, or the generator became the limit."""
     OTHER = "other"
-    """Writes were stuck, or a command for a fault had its effect."""
+    """Writes stalled, or a fault command took effect."""
 
 
 @dataclass(frozen=True, slots=True)
 class Happening:
-    """One thing that happened."""
+    """One entry in a run's timeline, such as a fault, an election or a recovery."""
 
     at: float
     kind: Kind
@@ -228,7 +217,6 @@ class Happening:
 
 
 def account_of(result: ScenarioResult, name: Name = short_node) -> tuple[Happening, ...]:
-    """Everything that happened in a run, in order."""
     return tuple(sorted(_happened(result, name), key=lambda one: one.at))
 
 
@@ -254,14 +242,13 @@ def _happened(result: ScenarioResult, name: Name) -> Iterator[Happening]:
 
 
 def member_happenings(changes: Sequence[Fact]) -> Iterator[Happening]:
-    """The changes of the membership."""
     return (Happening(fact.at, Kind.OTHER, fact.detail) for fact in changes)
 
 
 def happenings(
     elections: Sequence[Election], outages: Sequence[Outage], returns: Sequence[NodeReturn], name: Name = short_node
 ) -> Iterator[Happening]:
-    """The same without faults, for what is known of a run; not yet in order."""
+    """Yield unsorted incidents for elections, outages and recoveries."""
     for election in elections:
         if election.lost_s is not None:
             yield Happening(election.origin + election.lost_s, Kind.LOST, f"{name(election.old_leader)} lost as leader")
@@ -275,14 +262,12 @@ def happenings(
 
 
 def fault_words(fault: Fault, name: Name = short_node) -> str:
-    """``kill 127.0.0.1:6100 (you)``, ``slow :6100 by 200 ms (schedule)``."""
     node, peer = name(fault.node) if fault.node else "a node", fault.peer and name(fault.peer)
     return f"{done_words(fault.kind, node, fault.amount, peer)} ({fault.by})"
 
 
 def cause_words(election: Election, name: Name = short_node) -> str:
-    """Why the leader was lost: ``kill 127.0.0.1:6100 (you)``, ``spurious: the old leader answered all polls``; empty if
-    that was not judged."""
+    """Return why the leader was lost, such as ``kill 127.0.0.1:6100 (you)``; empty if not determined."""
     if election.fault is not None:
         return fault_words(election.fault, name)
     if election.cause is None:
@@ -292,7 +277,6 @@ def cause_words(election: Election, name: Name = short_node) -> str:
 
 
 def election_words(election: Election, name: Name = short_node) -> str:
-    """``127.0.0.1:6200 elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (you)``."""
     how = "leads again, still" if election.stalled else "took over" if election.transfer else "elected"
     words = f"{name(election.new_leader)} {how} in term {election.term_after}"
     if election.term_after is None:
@@ -304,7 +288,6 @@ def election_words(election: Election, name: Name = short_node) -> str:
 
 
 def stuck_words(election: Election, name: Name = short_node) -> str:
-    """``42 writes were stuck for 7.0 s on 127.0.0.1:22379``, for an election that left some hanging."""
     some = "1 write was" if election.stuck_writes == 1 else f"{election.stuck_writes:,} writes were"
     return (
         f"{some} stalled for {election.stuck_s:.1f} s on {' and '.join(map(name, (election.stuck_on or '').split()))}"
@@ -312,26 +295,21 @@ def stuck_words(election: Election, name: Name = short_node) -> str:
 
 
 def outage_words(outage: Outage, name: Name = short_node) -> str:
-    """``no write for 1.62 ± 0.02 s; kill 127.0.0.1:6100 (you)``."""
     words = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
     words += ", until the end of the run" if outage.lasting else ""
     return "; ".join(filter(None, (words, outage_cause(outage, name))))
 
 
 def outage_cause(outage: Outage, name: Name = short_node) -> str:
-    """What caused it, in words; empty if that is not known."""
     return fault_words(outage.fault, name) if outage.fault is not None else outage.cause
 
 
 def return_words(back: NodeReturn, name: Name = short_node) -> str:
-    """``127.0.0.1:6100 back: responds after 0.02 s, …, caught up after 0.11 s; writes at 62 % for 1.4 s``."""
     cost = cost_words(back) if back.over else "the run ended before the recovery was measured in full"
     return f"{name(back.node)} back: {'; '.join(filter(None, (steps_words(back), cost)))}"
 
 
 def steps_words(returned: NodeReturn) -> str:
-    """The steps and their times, such as ``responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s``; the
-    first step that was not seen is named last."""
     steps = (
         ("responds", "no response", returned.answers_s),
         ("follows", "does not follow", returned.follows_s),
@@ -346,8 +324,6 @@ def steps_words(returned: NodeReturn) -> str:
 
 
 def cost_words(returned: NodeReturn) -> str:
-    """The cost for the cluster, such as ``writes at 62 % for 1.4 s, 3 writes failed, leader lost again after 0.31 s``;
-    empty if there was none."""
     parts = []
     if returned.dip_s:
         parts.append(f"writes at {100 * (returned.dip_share or 0.0):.0f} % for {returned.dip_s:.1f} s")

@@ -1,4 +1,4 @@
-"""The trials of a capacity search, and what follows from them."""
+"""The trials of a capacity search, and the sustainable rate derived from them."""
 
 from __future__ import annotations
 
@@ -17,34 +17,32 @@ class TrialOutcome(StrEnum):
     OVERLOADED = "overloaded"
     """A threshold failed, requests failed, or they piled up."""
     GENERATOR = "generator"
-    """It failed, but the load generator was at its limit."""
+    """The trial failed, but the load generator was at its limit."""
     ELECTION = "election"
-    """The cluster held an election under this load."""
     VOID = "void"
-    """It says nothing about the rate: it was stopped, or a fault was injected."""
+    """The trial was stopped or a fault was injected, so it says nothing about the rate."""
 
 
 @dataclass(frozen=True, slots=True)
 class Trial:
-    """One run at a fixed rate."""
+    """One run of a capacity search, at a fixed rate."""
 
     rate: int
     """Requests per second."""
     outcome: TrialOutcome
     reason: str = ""
-    """Why it was not sustained."""
 
 
 @dataclass(frozen=True, slots=True)
 class Capacity:
-    """A search, running or finished."""
+    """The state or result of a search for the highest sustainable request rate."""
 
     objective: str
-    """In words: ``p99 < 50 ms``."""
+    """The requirement as text, such as ``p99 < 50 ms``."""
     unit: str
     """``writes/s``, ``reads/s`` or ``requests/s``."""
     trials: tuple[Trial, ...] = ()
-    """In the order in which they ran, one for each point of the series."""
+    """In the order of the series' points."""
     next_rate: int | None = None
     """The rate of the trial in progress; None when the search is over."""
     cut_short: str = ""
@@ -53,19 +51,17 @@ class Capacity:
     """The failed thresholds on the capacity itself, in words."""
 
     def votes(self, rate: int) -> tuple[int, int]:
-        """How many trials at this rate passed, and how many failed."""
         outcomes = [one.outcome for one in self.trials if one.rate == rate and one.outcome is not TrialOutcome.VOID]
         passed = outcomes.count(TrialOutcome.SUSTAINED)
         return passed, len(outcomes) - passed
 
     def margin(self, rate: int) -> int:
-        """Passed minus failed trials at this rate."""
         passed, failed = self.votes(rate)
         return passed - failed
 
     @property
     def safe_rate(self) -> float:
-        """The highest rate that keeps its distance from every election."""
+        """The highest rate allowed after the elections that trials have caused."""
         return BACK_OFF * min((one.rate for one in self.trials if one.outcome is TrialOutcome.ELECTION), default=inf)
 
     @property
@@ -99,7 +95,6 @@ class Capacity:
 
     @property
     def at_least(self) -> bool:
-        """Whether `rps` is only a lower bound."""
         return self.rps is not None and (self.failing is None or self.generator_bound or bool(self.cut_short))
 
     @property
@@ -110,14 +105,13 @@ class Capacity:
 
     @property
     def short_sentence(self) -> str:
-        """``sustains 1,240 writes/s at p99 < 50 ms``."""
         if (rps := self.rps) is None:
             return f"no rate was sustained at {self.objective}"
         return f"sustains {'at least ' * self.at_least}{rps:,} {self.unit} at {self.objective}"
 
     @property
     def sentence(self) -> str:
-        """``sustains 1,240 writes/s at p99 < 50 ms; 1,360 does not``."""
+        """The result as text: ``sustains 1,240 writes/s at p99 < 50 ms; 1,360 does not``."""
         rps, failing = self.rps, self.failing
         parts = [self.short_sentence + " (not confirmed)" * (rps is not None and not self.confirmed)]
         if failing is None:

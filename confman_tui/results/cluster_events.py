@@ -1,4 +1,4 @@
-"""The events from which a run's account is made. The session emits them, and a kept run's file holds them.
+"""Session events about the cluster, which are saved with a run and build its `RunTimeline`.
 
 All times are seconds since the epoch on the program's steady clock (`confman_tui.core.clock`).
 """
@@ -38,7 +38,7 @@ class HealthChanged:
 
 @dataclass(frozen=True, slots=True)
 class FactObserved:
-    """The cluster changed. Each change is reported once."""
+    """A poll observed a change in the cluster. Each change is reported once."""
 
     fact: Fact
 
@@ -51,12 +51,12 @@ class WritesAcknowledged:
     """(start of a slot of 50 ms, acknowledgements in it), in order, empty slots left out."""
     at: float
     open_window: WriteWindow | None = None
-    """The present period without writes, if there is one."""
+    """The write downtime in progress, if any."""
 
 
 @dataclass(frozen=True, slots=True)
 class WindowClosed:
-    """Writes are acknowledged again after a period without any."""
+    """A period of write downtime has ended."""
 
     window: WriteWindow
 
@@ -70,22 +70,20 @@ class FaultCaused:
 
 @dataclass(frozen=True, slots=True)
 class ElectionMeasured:
-    """An election is over and its figures are known. Emitted again when recovery to 90 % is known too, and when the
-    nodes' metrics have shown more of its cause."""
+    """An election was measured. Emitted again when the 90 % recovery time or more of its cause is known."""
 
     election: Election
     explained: bool = False
     """Only the evidence for its cause is new."""
     freed: bool = False
-    """Only the writes that were stuck are new (`Election.stuck_writes`)."""
+    """Only `Election.stuck_writes`, the count of stalled writes, is new."""
     stall_ended: bool = False
     """Only its client stall is new."""
 
 
 @dataclass(frozen=True, slots=True)
 class ReturnMeasured:
-    """A node that was down, paused or isolated has caught up, or has been given up. Emitted again when its costs are
-    known too."""
+    """A failed node has caught up, or waiting for it has ended. Emitted again when the recovery's cost is known."""
 
     returned: NodeReturn
 

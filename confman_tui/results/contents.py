@@ -34,17 +34,10 @@ class Loaded:
     problems: tuple[str, ...]
     """A sentence for each file that could not be read."""
     series: tuple[Series, ...]
-    """Sorted by file name."""
 
 
 def load(directory: Path) -> Loaded:
-    """Read a folder of results: this program's summaries or, without one, Locust's statistics.
-
-    A damaged file only costs its own row.
-
-    Raises:
-        ResultsError: there is no such folder, or it can't be listed.
-    """
+    """Read the folder's summaries, or else Locust's statistics, skipping damaged files. Raises ResultsError."""
     try:
         files = [entry.name for entry in directory.iterdir() if entry.is_file()]
     except FileNotFoundError as error:
@@ -81,7 +74,6 @@ def load(directory: Path) -> Loaded:
 
 @contextmanager
 def _left_out(problems: list[str]) -> Iterator[None]:
-    """Read a file; if that fails, note the problem and leave it out."""
     try:
         yield
     except ResultsError as error:
@@ -89,7 +81,7 @@ def _left_out(problems: list[str]) -> Iterator[None]:
 
 
 def _tier_and_scenario(name: str) -> tuple[str, str] | None:
-    """Of a file such as ``small-write-1u_stats.csv``; None for another file."""
+    """Parse a name such as ``small-write-1u_stats.csv``; None for other files."""
     found = tier_and_rest(name.removesuffix(SUFFIX))
     return found if name.endswith(SUFFIX) and found is not None and found[1] else None
 
@@ -107,11 +99,7 @@ def _place(result: ScenarioResult) -> tuple[int, str, int, str]:
 
 
 def results_only(directory: Path, *, as_json: bool = False) -> str:
-    """What ``--results-only`` prints: the table or the JSON document of what is in the folder.
-
-    Raises:
-        ResultsError: there is no folder, or not one result in it that can be read.
-    """
+    """Return the folder's results as a table or JSON. Raises ResultsError if no result can be read."""
     loaded = load(directory)
     if not (loaded.results or loaded.series):
         if loaded.problems:

@@ -1,4 +1,4 @@
-"""Counts elections by cause. Pure."""
+"""Counts elections by cause."""
 
 from __future__ import annotations
 
@@ -8,8 +8,7 @@ from confman_tui.cluster.elections import Election, ElectionCause
 
 
 def cause_counts(elections: Iterable[Election]) -> Mapping[ElectionCause, int] | None:
-    """The number of elections by cause, without stalls; None if one was saved by a version that did not determine
-    causes."""
+    """Count elections by cause, without leader stalls; None if an old version saved one without a cause."""
     causes = [election.cause for election in elections if not election.stalled]
     if None in causes:
         return None
@@ -17,6 +16,6 @@ def cause_counts(elections: Iterable[Election]) -> Mapping[ElectionCause, int] |
 
 
 def cause_count_words(elections: Iterable[Election]) -> str:
-    """``1 injected, 2 spurious``; empty if there were none or their causes were not determined."""
+    """Return a text such as ``1 injected, 2 spurious``; empty without elections or known causes."""
     counts = cause_counts(elections) or {}
     return ", ".join(f"{count} {cause.words}" for cause, count in counts.items() if count)

@@ -1,7 +1,7 @@
-"""All findings of a result.
+"""Collects the findings of a result's checks.
 
-Durability, reads and downtime follow from fields that every release has saved, so older runs have these findings too,
-and their counts add up over repeats and late phantoms. Of a stored finding of theirs, only the evidence is used.
+Durability, read and downtime findings are derived from fields that every release has saved, so that old runs have them
+too and counts add up over repeats and late phantoms. Only their evidence is taken from stored findings.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ Ended = ScenarioResult | DrillEnded | Series
 
 
 def findings_of(*ended: Ended) -> tuple[Finding, ...]:
-    """One finding per check over all of these; it is never better than that of any one of them."""
+    """Return one finding per check over all the results, never better than that of any single result."""
     runs = [run for one in ended for run in _runs(one)]
     stored = {one.check: one for one in worst_of_each(one for run in runs for one in run.findings)}
     derived = worst_of_each(one for some in (*([run] for run in runs), runs) for one in _derived(some))

@@ -1,4 +1,4 @@
-"""How each kind of figure is written, for files, tables, the log and the screen."""
+"""Formats numbers, times and names for files, tables, the log and the TUI."""
 
 from __future__ import annotations
 
@@ -9,20 +9,17 @@ from textwrap import wrap
 from confman_tui.clients.node_names import full_name
 
 NOTHING = "-"
-"""Stands for a figure that is not known."""
+"""The placeholder for an unknown value."""
 
 
 def iso(at: float, timespec: str = "milliseconds", first: float | None = None) -> str:
-    """A moment in local time with its zone, such as ``2026-11-23T12:04:11.210+01:00``.
-
-    ``first``: the first moment of a column, whose offset from UTC the others keep: clocks may change in a run."""
+    """Format a time as local ISO 8601. Pass a column's ``first`` time to keep its UTC offset across clock changes."""
     zone = datetime.fromtimestamp(at if first is None else first).astimezone().tzinfo
     return datetime.fromtimestamp(at, zone).isoformat(timespec=timespec)
 
 
 def from_iso(text: str) -> float:
-    """Parse a time in the form of `iso` to seconds since the epoch; ValueError if it is invalid, has no zone, or is not
-    within the years 1970 to 2999."""
+    """Parse ISO 8601 to epoch seconds. Raises ValueError without a zone or outside the years 1971 to 2999."""
     moment = datetime.fromisoformat(text)
     if moment.tzinfo is None or not 1970 < moment.year < 3000:
         raise ValueError("no moment that this program could have written")
@@ -30,17 +27,17 @@ def from_iso(text: str) -> float:
 
 
 def rounded(value: float | None, digits: int = 6) -> float | None:
-    """A number for JSON: rounded, and None if it is not finite."""
+    """Round a number for JSON; None if it is not finite."""
     return round(value, digits) if value is not None and math.isfinite(value) else None
 
 
 def milliseconds(us: float | None) -> str:
-    """Microseconds as milliseconds with about three digits; ``-`` for None."""
+    """Format microseconds as milliseconds with about three digits; ``-`` for None."""
     return "-" if us is None else sensible(us / 1000)
 
 
 def sensible(value: float | None) -> str:
-    """A number with about three digits: 0.51, 3.21, 38.2, 1,630; ``-`` for None."""
+    """Format a number as 0.51, 3.21, 38.2 or 1,630; ``-`` for None."""
     if value is None or not math.isfinite(value):
         return "-"
     digits = 2 if abs(value) < 9.995 else 1 if abs(value) < 99.95 else 0
@@ -48,12 +45,12 @@ def sensible(value: float | None) -> str:
 
 
 def seconds(value: float | None) -> str:
-    """Seconds with two decimals and the unit; ``-`` for None."""
+    """Format a duration as ``1.62 s``; ``-`` for None."""
     return "-" if value is None else f"{value:.2f} s"
 
 
 def per_cent(part: int, whole: int) -> str:
-    """A share: ``0.91 %``; only shows 0 % for none and 100 % for all."""
+    """Format a share as ``0.91 %``, never rounding to 0 % or 100 %."""
     if whole <= 0 or part <= 0:
         return "0 %"
     if part >= whole:
@@ -63,36 +60,34 @@ def per_cent(part: int, whole: int) -> str:
 
 
 def short_node(node: str | None) -> str:
-    """A node without its scheme: ``127.0.0.1:6100``; ``-`` for None."""
+    """Return the node's address without its scheme; ``-`` for None."""
     return "-" if node is None else full_name(node)
 
 
 def one_line(text: str, longest: int = 200) -> str:
-    """Make text from outside safe for one line of a terminal: control characters and line breaks become ``?``, and long
-    text is cut."""
+    """Make untrusted text safe for one terminal line: control characters become ``?``, and long text is cut."""
     clean = "".join(c if c.isprintable() else "?" for c in text[: longest + 1])
     return clean if len(clean) <= longest else clean[: longest - 1] + "…"
 
 
 def wrapped(text: str, width: int = 100) -> str:
-    """A sentence in lines of at most ``width`` columns, the further ones indented."""
+    """Wrap a sentence, indenting its continuation lines."""
     return "\n".join(wrap(one_line(text, 2000), width, subsequent_indent="    ")) if text.strip() else ""
 
 
 def count(number: int | None) -> str:
-    """A whole number with thousands separators: ``12,345``."""
+    """Format an integer with thousands separators."""
     return NOTHING if number is None else f"{number:,}"
 
 
 def rate(per_second: float | None) -> str:
-    """Requests per second: one decimal below a thousand, none above."""
+    """Format requests per second, with one decimal below a thousand."""
     if per_second is None:
         return NOTHING
     return f"{per_second:.1f}" if per_second < 999.95 else f"{per_second:,.0f}"
 
 
 def asked(per_second: float) -> str:
-    """The target rate: ``500/s``, ``0.5/s``, ``665.5/s``, ``1,000/s``."""
     text = (
         f"{per_second:,.0f}" if per_second >= 1000 else f"{per_second:.1f}" if per_second >= 10 else f"{per_second:.2f}"
     )
@@ -100,7 +95,7 @@ def asked(per_second: float) -> str:
 
 
 def short_seconds(seconds: float) -> str:
-    """A duration: ``1.62 s``, ``12.3 s``, ``2 min 5 s``."""
+    """Format a duration as ``1.62 s``, ``12.3 s`` or ``2 min 5 s``."""
     if seconds < 9.995:
         return f"{max(0.0, seconds):.2f} s"
     if seconds < 60:
@@ -113,7 +108,7 @@ def short_seconds(seconds: float) -> str:
 
 
 def clock_time(at: float, pattern: str = "%H:%M:%S") -> str:
-    """A moment in local time; ``-`` if this machine's calendar does not include it."""
+    """Format a timestamp in local time; ``-`` if it is out of range."""
     try:
         return datetime.fromtimestamp(at).astimezone().strftime(pattern)
     except (OverflowError, OSError, ValueError):
@@ -121,5 +116,5 @@ def clock_time(at: float, pattern: str = "%H:%M:%S") -> str:
 
 
 def hundredths(value: float | None) -> str:
-    """Seconds in a table, without the unit."""
+    """Format a number with two decimals."""
     return NOTHING if value is None else f"{value:.2f}"

@@ -1,4 +1,4 @@
-"""A run, a drill or a series in one line, the verdict first: for a terminal, a log, a report and the screen."""
+"""Summarizes a run, drill or series in one line that starts with its verdict."""
 
 from __future__ import annotations
 
@@ -42,14 +42,13 @@ _BY = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
 
 
 def headline(ended: ScenarioResult | DrillEnded | Series, name: str = "") -> str:
-    """``passed: 116.6 req/s, p99 3.4 ms, 1 election (killed by you), 1.54 s without writes, 0 of 1,758 acknowledged
-    writes lost``; ``name``: what ran, if several things did."""
+    """Return a line such as ``passed: 116.6 req/s, p99 3.4 ms, …``, prefixed with ``name`` if given."""
     said = ", ".join(figures_of(ended))
     return f"{f'{name} ' if name else ''}{opening(verdict_of(ended))}{': ' if said else ''}{said}"
 
 
 def overall_headline(results: Sequence[ScenarioResult], others: Sequence[ExitReason] = ()) -> str:
-    """One verdict on scenarios that ran in turn. It is no better than any of theirs, nor than ``others``."""
+    """Return one headline for several scenarios, no better than any of their verdicts or the reasons in ``others``."""
     verdict, names, metrics = overall(results, others)
     if len(results) == 1 and verdict.exit_code in (*(one.code for one in verdict_of(results[0]).reasons), EXIT_OK):
         return headline(results[0])
@@ -75,13 +74,11 @@ def overall(
 
 
 def opening(verdict: Verdict, scenarios: str = "") -> str:
-    """``passed``, ``failed (threshold failed)``, ``failed (threshold failed in write-10u)``."""
     state = label_of(verdict.state.value)
     return f"{state} ({label_of(verdict.why)}{f' in {scenarios}' if scenarios else ''})" if verdict.why else state
 
 
 def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
-    """The texts of `headline_metrics`."""
     return (metric.text for metric in headline_metrics(ended))
 
 
@@ -156,7 +153,7 @@ def _cause(election: Election) -> str:
 
 
 def _violations(verdict: Verdict, *ended: ScenarioResult | DrillEnded | Series) -> Iterator[HeadlineMetric]:
-    """What the checks found besides the verdict's first reason, which must not hide it."""
+    """Yield the violations that the verdict's first reason does not already name."""
     for finding in findings_of(*ended):
         first = finding.brief == verdict.why
         if finding.check == READS and (reads := unexplained_reads(*ended)) is not None:

@@ -31,5 +31,4 @@ class HeadlineMetric(NamedTuple):
 
     @classmethod
     def with_detail(cls, topic: Topic, short: str, detail: str) -> HeadlineMetric:
-        """Return a metric whose text is ``short`` followed by ``detail``."""
         return cls(topic, short + detail, short)

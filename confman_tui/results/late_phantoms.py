@@ -13,12 +13,11 @@ from confman_tui.results.thresholds.evaluation import judged_again
 
 
 def step_stem(kind: SeriesKind, scenario: str, value: int) -> str:
-    """The name of a series step's files, besides the tier."""
+    """Return the file name stem of a series step, without the tier."""
     return f"sweep-{scenario}-{value}" if kind is SeriesKind.ENTRIES else f"{scenario}-{kind}-{value}"
 
 
 def late_words(run: str, keys: Sequence[BrokenKey]) -> str:
-    """A sentence about late phantoms."""
     return f"{run}: {_late_keys_text(keys)}"
 
 
@@ -30,12 +29,10 @@ def _late_keys_text(keys: Sequence[BrokenKey]) -> str:
 
 
 def late_reason(run: str, keys: Sequence[BrokenKey]) -> ExitReason:
-    """The exit code because of late phantoms, and the reason."""
     return ExitReason(EXIT_LOST, late_words(run, keys), "refused writes present")
 
 
 def verdict_with_late(verdict: Verification | None, keys: Sequence[BrokenKey]) -> Verification:
-    """Add late phantoms to a run's verdict."""
     verdict = verdict or Verification()
     return replace(
         verdict,
@@ -46,13 +43,12 @@ def verdict_with_late(verdict: Verification | None, keys: Sequence[BrokenKey]) -
 
 
 def result_with_late(result: ScenarioResult, keys: Sequence[BrokenKey]) -> ScenarioResult:
-    """Add late phantoms to a run's result."""
     verdict = verdict_with_late(result.verification, keys)
     return replace(result, verification=verdict, thresholds=judged_again(result.thresholds, verdict))
 
 
 def series_with_late(series: Series, stem: str, keys: Sequence[BrokenKey]) -> Series:
-    """Add late phantoms to the step of a series whose files have this name."""
+    """Add late phantoms to the step whose `step_stem` is ``stem``."""
     # a capacity search repeats rates, and a phantom must count once
     last = {point.value: point for point in series.points}
     points = [
@@ -71,7 +67,6 @@ def series_with_late(series: Series, stem: str, keys: Sequence[BrokenKey]) -> Se
 
 
 def drill_with_late(ended: DrillEnded, keys: Sequence[BrokenKey]) -> DrillEnded:
-    """Add late phantoms to a drill's load."""
     reason = late_reason("drill", keys)
     verification = verdict_with_late(ended.verification, keys)
     return replace(

@@ -9,7 +9,7 @@ from functools import lru_cache
 from confman_tui.load.histogram import slots_of
 
 _LONGEST_TEXT = 400_000
-"""Most characters of an encoded histogram: one of 1 µs to 60 s has at most 17,000 slots of a few bytes."""
+"""A histogram of 1 µs to 60 s has at most 17,000 buckets of a few bytes each."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,7 +17,7 @@ class Latencies:
     """The latencies of a run, or of a part of its requests."""
 
     slots: Mapping[int, int]
-    """How many requests took each number of µs, in order."""
+    """Request counts by latency in µs, ascending."""
     role: str = ""
     name: str = ""
     """As in `graphs.model.Line`."""
@@ -25,7 +25,7 @@ class Latencies:
     @classmethod
     @lru_cache(maxsize=8)
     def read(cls, histogram: str, role: str = "", name: str = "") -> Latencies:
-        """The content of an encoded HdrHistogram; empty for an empty or invalid one."""
+        """Decode an HdrHistogram; the result is empty if the text is empty or invalid."""
         try:
             slots = slots_of(histogram) if 0 < len(histogram) <= _LONGEST_TEXT else {}
             return cls({us: count for us, count in slots.items() if us > 0 and count > 0}, role, name)
@@ -35,5 +35,4 @@ class Latencies:
 
     @property
     def total(self) -> int:
-        """The number of requests."""
         return sum(self.slots.values())

@@ -25,7 +25,7 @@ from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads, Routing
 
 Measure = Literal["rps", "p50_us", "p95_us", "p99_us", "max_us"]
-"""The figures whose spread between repeated runs is computed, by their names in files."""
+"""The metrics whose spread over repeated runs is computed, by their names in files."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,12 +35,12 @@ class RateChange:
     after_s: float
     """Seconds from the run's start; below 0 in its warm-up."""
     rate: float
-    """The new rate in requests per second."""
+    """In requests per second."""
 
 
 @dataclass(frozen=True, slots=True)
 class Spread:
-    """The spread of one figure over repeated runs."""
+    """Summary statistics of one metric over repeated runs."""
 
     runs: int
     median: float
@@ -58,10 +58,10 @@ class Spread:
 
 @dataclass(frozen=True, slots=True)
 class Repetition:
-    """The figures of one of several runs of a scenario."""
+    """The metrics of one run of a repeated scenario."""
 
     number: int
-    """From 1."""
+    """Counted from 1."""
     started: float
     duration_s: float
     entries_before: int
@@ -74,7 +74,7 @@ class Repetition:
     p99_us: int | None
     max_us: int | None
     stopped_early: bool
-    """Whether it was stopped early, in which case it does not count for the spreads."""
+    """Stopped runs don't count for the spread."""
     client_stall_s: float | None = None
     stalled_users: int = 0
     """See `confman_tui.checks.client_stall`."""
@@ -82,14 +82,14 @@ class Repetition:
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """The change of one figure since the kept run."""
+    """The change of one metric since the previous run."""
 
     measure: Measure
     before: float
     after: float
     """Means over the runs of each side."""
     change: float
-    """As a share of the earlier one: 0.03 is 3 % more."""
+    """Relative to ``before``: 0.03 is 3 % more."""
     noise: float | None
     """The largest change within the runs' own spread, as such a share; None with one run on each side."""
 
@@ -101,19 +101,19 @@ class Change:
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """The comparison of a run with the earlier one in the output folder, with the same settings."""
+    """The comparison of a run with the previous run that had the same settings."""
 
     kept_at: float
-    """When the kept run ended."""
+    """When the previous run ended, in seconds since the epoch."""
     runs_before: int
     runs_after: int
     entries_before: int
-    """Entries on the cluster before the kept run."""
+    """Keys in the cluster before the previous run."""
     changes: tuple[Change, ...]
 
 
 class Unit(StrEnum):
-    """The unit of a threshold's figure; the names are used in files."""
+    """The unit of a threshold's value, as written in files."""
 
     MICROSECONDS = "us"
     SECONDS = "s"
@@ -124,14 +124,14 @@ class Unit(StrEnum):
 
 
 class ThresholdState(StrEnum):
-    """The state of a threshold."""
+    """Whether a threshold has passed (``HELD``), failed (``BROKEN``) or has no data."""
 
     OPEN = "not yet"
-    """During the run: nothing to judge yet."""
+    """The run is in progress and has no data to check yet."""
     HELD = "held"
     BROKEN = "broken"
     UNKNOWN = "unknown"
-    """There was nothing to judge, which also fails the run."""
+    """There was no data to check, which also fails the run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,14 +139,11 @@ class ThresholdResult:
     """The present or final state of one threshold."""
 
     expression: str
-    """In the form of `confman_tui.results.thresholds.grammar`."""
     state: ThresholdState
     unit: Unit
-    """The unit of ``value`` and ``limit``."""
     limit: float
     value: float | None = None
-    """The figure: during the run the present one, at the end that of the whole run or of the worst window. None: not
-    known."""
+    """The current value or, at the end, that of the whole run or the worst window; None if unknown."""
     why: str = ""
     """Why it is unknown, or a remark about the value; may be empty."""
     aborted: bool = False
@@ -154,7 +151,6 @@ class ThresholdResult:
 
     @property
     def failed(self) -> bool:
-        """Whether the run fails because of it."""
         return self.state in (ThresholdState.BROKEN, ThresholdState.UNKNOWN)
 
 
@@ -165,11 +161,11 @@ class CommandRun:
     line: str
     """Without secrets."""
     returned_s: float | None
-    """When it had ended; None: it had not, as one that goes on with the node that it has started."""
+    """When the command exited; None if it kept running, as when it is the node's own process."""
     seen_s: float | None
     """When its effect was first seen; None: not seen."""
     problem: str = ""
-    """What went wrong, to stand behind "the command"; empty if nothing did."""
+    """What went wrong, worded to follow "the command"; empty if nothing did."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -182,17 +178,15 @@ class RunFault:
     offset_s: float
     """When it was caused, in seconds from the run's first request (of the warm-up, if there is one)."""
     by: str
-    """See `Fault.by`."""
     amount: float | None = None
-    """See `Fault.amount`."""
     step: str = ""
     """The step of the schedule (``--faults``) that caused or undid it; empty if none did."""
     planned_s: float | None = None
     """Its planned time, in seconds from the run's first request; None if it was not scheduled."""
     not_done: str = ""
-    """Why it was not possible, in words; empty if it was."""
+    """Why the fault could not be injected; empty if it was."""
     command: CommandRun | None = None
-    """None: this program did it itself."""
+    """None if this program injected the fault itself."""
     effect_s: float | None = None
     """When it took effect, like ``offset_s``; None if it never did, and for an undo."""
     confirmed_by: str = ""
@@ -207,29 +201,28 @@ class RunFault:
 
 @dataclass(frozen=True, slots=True)
 class Outage:
-    """A period in which no write was possible."""
+    """A period of write downtime."""
 
     start: float
     """In seconds since the epoch."""
     seconds: float
-    """How long it was; of one that lasted when the run ended, its part within the run."""
+    """The duration, counted only up to the end of the run."""
     uncertainty_s: float
     fault: Fault | None = None
     """The injected fault that caused it, if one did."""
     cause: str = ""
     """Any other cause, in words."""
     lasting: bool = False
-    """Whether it lasted when the run ended."""
+    """Whether the outage was still in progress when the run ended."""
 
     @property
     def end(self) -> float:
-        """In seconds since the epoch."""
         return self.start + self.seconds
 
 
 @dataclass(frozen=True, slots=True)
 class NodeMetrics:
-    """What a node did in a run, by its own metrics."""
+    """A node's activity during a run, from its server metrics."""
 
     node: str
     """Base URL."""
@@ -249,19 +242,18 @@ class ScenarioResult:
     payload_bytes: int
     """Size of the values that were written or, if none were, of those that were read; 0: not known."""
     entries_before: int
-    """Entries on the cluster before the scenario."""
+    """Keys in the cluster before the scenario; -1 if unknown."""
     outcome: RunOutcome
     elections: tuple[Election, ...]
     verification: Verification | None
     files: tuple[str, ...]
-    """Paths of the files written for it."""
     note: str = ""
     """Why it ended early or is less reliable; may be empty."""
     rate: float | None = None
     """The initial rate of an open loop in requests per second. None: closed loop."""
     rate_changes: tuple[RateChange, ...] = ()
     warmup_s: float = 0.0
-    """Seconds before the run that are left out of its figures."""
+    """Seconds before the run that are left out of its metrics."""
     repeats: tuple[Repetition, ...] = ()
     """All runs of a scenario that was repeated, in order; empty when it ran once. ``outcome`` and ``files`` are then
     the last run's, ``elections`` and ``verification`` those of all."""
@@ -270,24 +262,22 @@ class ScenarioResult:
     generator: GeneratorUse | None = None
     """What the generator and its machine used; None if not measured (results of stock Locust)."""
     watch: WatchUse | None = None
-    """The watch's intervals and its additional load; None if the cluster was not watched."""
+    """The polling intervals and the load that monitoring added; None if the cluster was not monitored."""
     generator_bound: GeneratorBound | None = None
     """Why the generator, not the cluster, was the limit; None if it was not, or if that was not measured."""
     reads: Reads | None = None
-    """How its reads were spread over the nodes; None for a scenario that only writes, and if not known (results of
-    stock Locust)."""
+    """How reads were spread over the nodes; None for write-only scenarios and stock Locust's results."""
     request_timeout_s: float = REQUEST_TIMEOUT_S
-    """The time limit of a request, in seconds."""
     scenario: str = ""
-    """The scenario's name in the catalogue if that is different; see `of_scenario`."""
+    """The scenario's name in the catalogue, if that differs from ``name``."""
     fsync: bool | None = None
     """Whether the demo cluster's nodes waited for their disks (``--demo-fsync``); None on any other cluster."""
     run_id: str = ""
-    """Id of its folder (`confman_tui.results.store`); of repeated runs, the last one's. Empty if it has none."""
+    """The saved run's ID (of the last repeat); empty if it was not saved."""
     payload_kind: PayloadKind | None = None
     """The kind of written values; None for a scenario that only reads, and for results of early versions."""
     reads_verdict: ReadsVerdict | None = None
-    """The verdict on reads of registers; None if reads were not checked (``--check-reads``)."""
+    """The result of ``--check-reads``; None if reads were not checked."""
     thresholds: tuple[ThresholdResult, ...] = ()
     """Final states of its thresholds; of several runs, the worst state of each."""
     faults: tuple[RunFault, ...] = ()
@@ -295,26 +285,25 @@ class ScenarioResult:
     fault_schedule: str = ""
     """The run's fault schedule in the form of ``--faults``; empty if there was none."""
     returns: tuple[NodeReturn, ...] = ()
-    """What the return of each node cost that was given back meanwhile, in order; of repeated runs all."""
+    """The node recoveries of all repeats, in order."""
     availability: tuple[NodeAvailability, ...] = ()
-    """How each configured node served reads, of repeated runs in the last; empty where that is not known."""
+    """How each configured node served reads in the last repeat; empty if unknown."""
 
     node_metrics: tuple[NodeMetrics, ...] = ()
-    """By node, of those that have metrics; of repeated runs the last's. Empty: none has, or they were not read."""
+    """Of the last repeat; empty if no node has metrics or they were not scraped."""
     outages: tuple[Outage, ...] = ()
-    """All periods without writes, in order; of repeated runs those of all."""
+    """The write downtime of all repeats, in order."""
     strict: bool = False
     """Whether it fails if the generator was the limit (``--strict``)."""
     strict_reads: bool = False
-    """Whether it fails for reads that no order explains (``--check-reads strict``)."""
+    """Whether non-linearizable reads fail the run (``--check-reads strict``)."""
     troubles: tuple[ExitReason, ...] = ()
-    """What else its verdict counts: it was interrupted, or its files could not be written."""
+    """Further reasons for the verdict: the run was interrupted, or its files could not be written."""
     remarks: tuple[str, ...] = ()
-    """What limits its figures on this system, in words."""
+    """Caveats about the results on this system."""
     protocol: str = "http"
-    """Of the load: ``http`` or ``grpc``."""
+    """The load's protocol: ``http`` or ``grpc``."""
     membership_changes: tuple[Fact, ...] = ()
-    """In order; of repeated runs those of all."""
     findings: tuple[Finding, ...] = ()
     """What the checks found. Front ends use `confman_tui.results.findings.findings_of`, which completes them."""
     workload: str = ""
@@ -330,7 +319,6 @@ class ScenarioResult:
 
     @property
     def of_scenario(self) -> str:
-        """The name of the scenario in the catalogue."""
         return self.scenario or self.name
 
     @property
@@ -348,18 +336,16 @@ class DrillRound:
     fault: Fault | None
     judged: bool
     reason: str
-    """Why it could not be judged; empty if it was."""
+    """Why the round was inconclusive (``judged`` is false); otherwise empty."""
     election: Election | None
     ok_per_tenth: tuple[tuple[float, int], ...] = ()
     """(seconds from the fault, acknowledged writes in that tenth of a second): the round's small graph."""
     return_s: float | None = None
-    """From the end of the fault (resumed, healed, restarted) until the node had caught up (`NodeReturn.total_s`), in
-    seconds. None when that was not seen."""
+    """Recovery time: seconds from the end of the fault until the node had caught up; None if not seen."""
     no_return: str = ""
-    """Why the node was not back within the time allowed, such as ``did not come back: not ready for 30 s``; empty when
-    it was, or was not waited for."""
+    """Why the node did not recover in time; empty if it did or was not waited for."""
     back: NodeReturn | None = None
-    """The steps of its return, and what that cost; None where it was not measured (drills of early versions)."""
+    """The steps and cost of the node's recovery; None in drills of early versions."""
     began: float | None = None
     ended: float | None = None
     """From the fault's request until after the recovery, in seconds since the epoch."""
@@ -369,7 +355,7 @@ class DrillRound:
     rolling: bool = False
     """Whether it is a round of a rolling restart."""
     downtime: tuple[float, float] | None = None
-    """Of a rolling restart: all write downtime in the round and its uncertainty, in seconds."""
+    """In a rolling restart: the round's total write downtime and its uncertainty, in seconds."""
     client_stall_s: float | None = None
     stalled_users: int = 0
     """See `confman_tui.checks.client_stall`."""
@@ -382,38 +368,34 @@ class DrillEnded:
     rounds: tuple[DrillRound, ...]
     verification: Verification | None
     verdict: str
-    """One sentence."""
     reasons: tuple[ExitReason, ...] = ()
-    """Why it failed, and what marks it (exit code 0), in order of weight."""
+    """Failures and warnings (exit code 0), most severe first."""
     thresholds: tuple[ThresholdResult, ...] = ()
     """Final states of its load's thresholds."""
     reads_verdict: ReadsVerdict | None = None
-    """The load's verdict on reads."""
+    """The result of ``--check-reads`` for the drill's load."""
     availability: tuple[NodeAvailability, ...] = ()
-    """Likewise."""
+    """How each node served the load's reads."""
     findings: tuple[Finding, ...] = ()
-    """Its own and those of its load."""
+    """The findings of the drill and of its load."""
     requests: int = 0
     failures: int = 0
-    """Of its load."""
+    """Requests of the drill's load, and how many failed."""
     client_stall_s: float | None = None
     stalled_users: int = 0
-    """Of its whole load, also between the rounds."""
+    """Measured over the drill's whole load, also between the rounds."""
     protocol: str = "http"
 
     @property
     def stall(self) -> ClientStall | None:
-        """The worst client stall."""
         return worst_stall((self, *self.rounds))
 
     @property
     def rolling(self) -> bool:
-        """Whether it was a rolling restart."""
         return any(round_.rolling for round_ in self.rounds)
 
     @property
     def exit_code(self) -> int:
-        """The exit code that follows from it."""
         return exit_code_of(self.reasons)
 
 
@@ -424,11 +406,11 @@ class SeriesKind(StrEnum):
     PAYLOAD = "payload"
     """Bytes of a value."""
     ENTRIES = "entries"
-    """Entries on the cluster."""
+    """Keys in the cluster."""
     RATE = "rate"
     """Requests per second of an open loop."""
     CAPACITY = "capacity"
-    """The same, chosen by a search: not in order, and some more than once."""
+    """Rates chosen by a search: not in order, and some more than once."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -436,9 +418,8 @@ class SeriesPoint:
     """One step of a series."""
 
     value: int
-    """Users, bytes, or the intended number of entries (`ScenarioResult.entries_before` has the actual one)."""
+    """Users, bytes, rate, or the intended key count (`ScenarioResult.entries_before` has the actual one)."""
     results: tuple[ScenarioResult, ...]
-    """The results of the series' scenarios at this step, in order."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -453,17 +434,14 @@ class Series:
     wanted: tuple[int, ...]
     """The requested values, in order."""
     points: tuple[SeriesPoint, ...]
-    """The measured steps."""
     stopped_early: bool = False
     files: tuple[str, ...] = ()
     run_id: str = ""
-    """Id of its folder; empty if it has none."""
+    """The saved run's ID; empty if it was not saved."""
     capacity: Capacity | None = None
-    """Only for `SeriesKind.CAPACITY`."""
 
     @property
     def title(self) -> str:
-        """``write-10u against users``."""
         names = ", ".join(self.scenarios)
         varied = "key count" if self.kind is SeriesKind.ENTRIES else self.kind
         return f"capacity of {names}" if self.capacity is not None else f"{names} against {varied}"

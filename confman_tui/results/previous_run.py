@@ -23,7 +23,6 @@ class KeptRun:
     """The earlier run, read before the present one overwrites it."""
 
     def __init__(self, settings: Settings, scenario: str) -> None:
-        """Read the earlier run of this scenario, if there is a readable one."""
         self._runs = settings.output_dir / RUNS
         self._result: ScenarioResult | None = None
         try:
@@ -41,8 +40,7 @@ class KeptRun:
             return None
 
     def compared(self, result: ScenarioResult) -> ScenarioResult:
-        """Return the result with its comparison to the earlier run, or unchanged unless both were completed with the
-        same settings."""
+        """Attach the comparison to the result if both runs were completed with the same settings."""
         kept = self._result
         if kept is None:
             return result

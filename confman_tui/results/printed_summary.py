@@ -28,7 +28,7 @@ class CommandOutput(NamedTuple):
 def runs_summary(
     results: Sequence[ScenarioResult], series: Sequence[Series], others: Sequence[ExitReason] = (), *, verbose: bool
 ) -> str:
-    """``others``: why the program will not exit with 0, which may have happened between two runs."""
+    """Return the summary of scenarios and series. ``others`` are exit reasons from outside the runs."""
     several = len(results) + len(series) > 1
     verdicts = [overall_headline(results, others)] if results else _beyond_series(series, others)
     verdicts += [headline(one, ", ".join(one.scenarios) if several else "") for one in series]
@@ -44,21 +44,21 @@ def runs_summary(
 
 
 def drill_summary(ended: DrillEnded, load: ScenarioResult | None, *, verbose: bool) -> str:
-    """``load``: the run that wrote throughout the drill."""
+    """Return the summary of a drill; ``load`` is the run that wrote throughout it."""
     loads = [load] if load is not None else []
     lines = [wrapped(headline(ended)), "", drill_table(ended), *map(wrapped, store_lines(loads, verbose=verbose))]
     return "\n".join(lines) + _footer(loads, verbose=verbose)
 
 
 def _beyond_series(series: Sequence[Series], others: Sequence[ExitReason]) -> list[str]:
-    """A first line for what went wrong outside these series, which their own verdicts would hide."""
+    """Return a first line for failures outside the series, which their own verdicts would hide."""
     known = {reason.code for one in series for reason in verdict_of(one).reasons}
     verdict = in_order(reason for reason in others if reason.code not in known)
     return [f"{opening(verdict)}: results so far"] if verdict.exit_code else []
 
 
 def _footer(runs: Sequence[ScenarioResult], *, verbose: bool) -> str:
-    """One more line, which is never wrapped, so that its path can be copied."""
+    """Return the last line, which is never wrapped so that its path can be copied."""
     if not runs:
         return ""
     last = runs[-1]

@@ -1,7 +1,4 @@
-"""Who led when and in which term, and what each node was: the part of an account that lanes show.
-
-All times are seconds since the epoch on the program's steady clock.
-"""
+"""Tracks the leader, the term and each node's state over time, in epoch seconds on the steady clock."""
 
 from __future__ import annotations
 
@@ -13,7 +10,7 @@ from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState
 from confman_tui.results.track import Track
 
 MOST_KEPT = 5_000
-"""Of each kind of thing that happened, the latest so many are kept."""
+"""How many of the latest faults, elections and other records are retained, per kind."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,13 +23,13 @@ class LeaderChange:
 
 
 class Roles:
-    """Takes views and facts in order. Facts have the exact times; a view may stand for several that it replaced."""
+    """The history of Raft roles, built from cluster views and from facts, whose times are more exact."""
 
     def __init__(self) -> None:
         self.known_until: float | None = None
         """The time of the latest view."""
         self.leader: Track[str | None] = Track()
-        """Its base URL; None while no node led."""
+        """The leader's base URL; None while no node led."""
         self.term: Track[int] = Track()
         """The highest term seen."""
         self.nodes: dict[str, Track[tuple[NodeState, int | None]]] = {}
@@ -45,7 +42,6 @@ class Roles:
         """Whether the latest leader was reported with its predecessor's term."""
 
     def copy(self) -> Roles:
-        """An independent copy."""
         kept = copy(self)
         for name in ("leader", "term", "leader_of", "_changes"):
             setattr(kept, name, getattr(self, name).copy())
@@ -53,7 +49,6 @@ class Roles:
         return kept
 
     def take(self, news: ClusterView | Fact) -> None:
-        """Take the view after a poll, or a change that a poll showed."""
         match news:
             case ClusterView():
                 self._view(news)
@@ -66,8 +61,7 @@ class Roles:
                 self._serves(LeaderChange(at, node, news.term))
 
     def _serves(self, change: LeaderChange) -> None:
-        """After a leadership transfer, etcd reports the new leader with the old term until it has applied an entry of
-        the new one. That is one change, and the old term keeps its leader."""
+        """Record a new leader. After a transfer, etcd briefly reports it with the old term; that is one change."""
         before, now = self._led, (change.node, change.term)
         if before == now:
             return
@@ -94,7 +88,7 @@ class Roles:
         if self.leader.last != view.leader or not self.leader:
             self.leader.set(min(since or view.at, view.at), view.leader)
         if view.leader is not None and self._led is None:
-            self._leads(view.leader, view.term)  # a kept run begins long after its first leader was seen to serve
+            self._leads(view.leader, view.term)  # a saved run begins long after its first leader was seen to serve
         if view.term is not None and self.term.last != view.term:
             self.term.set(view.at, view.term)
         self.known_until = max(self.known_until or view.at, view.at)
@@ -107,9 +101,9 @@ class Roles:
             del self.leader_of[next(iter(self.leader_of))]
 
     def states(self, node: str, start: float, end: float) -> list[tuple[float, float, tuple[NodeState, int | None]]]:
-        """(start, end, (state, term)) of a node within this stretch, as far as known."""
+        """Return (start, end, (state, term)) of a node within the interval, as far as known."""
         return self.nodes[node].between(start, min(end, self.known_until or start)) if node in self.nodes else []
 
     def changes(self, start: float, end: float) -> tuple[LeaderChange, ...]:
-        """Changes of leader within this stretch; the first leader seen is none."""
+        """Return the leader changes within the interval, without the first leader seen."""
         return tuple(change for change in self._changes if start <= change.at < end)

@@ -20,27 +20,24 @@ class SecondsBucket:
     start: float
     end: float
     seconds: float
-    """Over how many seconds its requests are spread."""
+    """The duration used to compute rates."""
     ok: int
-    """Sum over its seconds."""
     ok_max: int
-    """Of its best second."""
+    """Successful requests in the best second."""
     failed: Mapping[Cause, int]
-    """Sums of the causes that occurred."""
     failed_max: int
-    """All causes together, of its worst second."""
+    """Failures of all causes in the worst second."""
     p50_us: int | None
-    """The highest of its seconds, as are the other percentiles; None when no request succeeded."""
+    """The highest per-second value, as for the other percentiles; None if no request succeeded."""
     p95_us: int | None
     p99_us: int | None
     max_us: int | None
     scenario: str = ""
     stood_still: bool = False
-    """Whether it covers a stall of the load: when exactly its requests ended within `seconds` is not known."""
+    """If true, the load stalled, and it is unknown when within the bucket its requests ended."""
 
     @property
     def ok_rate(self) -> float:
-        """Successful requests per second, on average."""
         return self.ok / self.seconds
 
     @property
@@ -48,13 +45,13 @@ class SecondsBucket:
         return sum(self.failed.values())
 
     def worst_failures(self) -> dict[Cause, float]:
-        """The failures of its worst second, shared among the causes as those of all its seconds are."""
+        """Return the worst second's failures, split among causes in the whole bucket's proportions."""
         share = self.failed_max / max(self.failures, 1) or 1 / self.seconds
         return {cause: count * share for cause, count in self.failed.items()}
 
     @staticmethod
     def of(sample: SecondSample, scenario: str) -> SecondsBucket:
-        """One sample as a bucket. It counts as one second unless the load stalled."""
+        """Convert a sample, which counts as one second unless the load stalled."""
         lasted = sample.end - sample.start
         seconds = lasted if lasted >= LONG_S else 1.0
         failed = {cause: count for cause, count in sample.failed.items() if count}
@@ -63,7 +60,6 @@ class SecondsBucket:
         return SecondsBucket(sample.start, sample.end, seconds, *counts, *latencies, scenario, lasted >= LONG_S)
 
     def merged(self, later: Self) -> Self:
-        """This bucket and a later one of the same scenario as one."""
         return replace(
             self,
             end=later.end,

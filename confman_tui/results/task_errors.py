@@ -1,4 +1,4 @@
-"""The finding on a locustfile's own code."""
+"""Reports exceptions and exit codes of a user's locustfile as a finding."""
 
 from __future__ import annotations
 

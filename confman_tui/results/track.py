@@ -43,23 +43,22 @@ class Track(Generic[V]):
         self._values = [values[i] for i in kept]
 
     def copy(self) -> Track[V]:
-        """An independent copy, for a held view."""
         kept: Track[V] = Track()
         kept._starts, kept._values = list(self._starts), list(self._values)
         return kept
 
     @property
     def last(self) -> V | None:
-        """The value now, None when there was none yet."""
+        """The latest value; None if there is none yet."""
         return self._values[-1] if self._values else None
 
     def at(self, moment: float) -> V | None:
-        """The value at that moment, None before the first."""
+        """Return the value at a moment; None before the first change."""
         index = bisect_right(self._starts, moment) - 1
         return self._values[index] if index >= 0 else None
 
     def between(self, start: float, end: float) -> list[tuple[float, float, V]]:
-        """(start, end, value) of each stretch that touches [start, end), cut to it."""
+        """Return (start, end, value) of each period that overlaps [start, end), cut to that interval."""
         first = max(bisect_right(self._starts, start) - 1, 0)
         found: list[tuple[float, float, V]] = []
         for index in range(first, len(self._starts)):

@@ -1,7 +1,6 @@
-"""The verdict on a run, a drill or a series: one state, its reasons in order of weight, and the exit code that follows.
+"""The verdict on a run, drill or series: a state, its reasons by severity, and the exit code.
 
-All front ends, lists, reports and files say this verdict. It follows from the result alone, so that a kept run has the
-same one as on the day it was made.
+It depends on the result alone, so that every front end, and a saved run later, shows the same verdict.
 """
 
 from __future__ import annotations
@@ -41,15 +40,14 @@ class State(StrEnum):
     PASSED = "passed"
     FAILED = "failed"
     MARKED = "marked"
-    """Nothing failed, but its figures say less: it was stopped early, or the generator was the limit."""
+    """Passed with warnings: for example, the run was stopped early or generator-bound."""
     NOT_JUDGED = "not judged"
-    """It was cut off, or its writes could not be read back."""
+    """Inconclusive: the run was aborted, or its writes could not be read back."""
     OVER_LIMIT = "over the limit"
     """A trial of a capacity search whose rate was too high. The search is meant to find such a rate."""
 
 
 BOUND = "generator-bound"
-"""Of a run whose limit was this program or its machine."""
 THRESHOLD_FAILED = "threshold broken"
 NO_SUCCESS = "no request succeeded"
 STOPPED_EARLY = "stopped early"
@@ -64,8 +62,7 @@ _SAVED_WORDS = {
     " s was broken in ": "unavailable too long",
     "the program was ended while it ran": "interrupted",
 }
-"""Releases up to 0.2.0 saved no short reason, or a wrong one that they derived from the exit code. These parts of their
-texts tell the right one."""
+"""By a part of the full text, since releases up to 0.2.0 saved no short reason or a wrong one."""
 _LABELS = {
     "marked": "passed with warnings",
     "not judged": "inconclusive",
@@ -80,27 +77,24 @@ _LABELS = {
 
 
 def label_of(value: str) -> str:
-    """A state or short reason as users read it. Files keep the value itself, which scripts compare."""
+    """Return the display label of a state or short reason. Files store the raw value, which scripts compare."""
     return _LABELS.get(value, value)
 
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """A verdict; it has no reasons if the run passed."""
+    """The reasons why a run failed or has warnings; none if it passed."""
 
     reasons: tuple[ExitReason, ...] = ()
-    """The one with the most weight first. Those with exit code 0 only mark the run."""
+    """Most severe first. Reasons with exit code 0 are warnings."""
     is_trial: bool = False
-    """Whether it is about a trial of a capacity search."""
 
     @property
     def exit_code(self) -> int:
-        """The exit code that follows, by itself."""
         return exit_code_of(one for one in self.reasons if not (self.is_trial and one.code in OVERLOAD_CODES))
 
     @property
     def state(self) -> State:
-        """The state, which the first reason decides."""
         if not self.reasons:
             return State.PASSED
         if self.exit_code == EXIT_OK:
@@ -113,7 +107,6 @@ class Verdict:
         return word_of(self.reasons[0]) if self.reasons else ""
 
     def __str__(self) -> str:
-        """``passed``, ``failed: threshold failed``."""
         return ": ".join(label_of(one) for one in (self.state.value, self.why) if one)
 
 
@@ -122,7 +115,6 @@ CUT_OFF = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it
 
 
 def word_of(reason: ExitReason) -> str:
-    """A reason in a few words."""
     saved = next((word for part, word in _SAVED_WORDS.items() if part in reason.text), "")
     if saved and reason.word in ("", NO_SUCCESS, "unavailable too long"):
         return saved
@@ -135,7 +127,6 @@ def bare_text(reason: ExitReason) -> str:
 
 
 def verdict_of(ended: ScenarioResult | DrillEnded | Series) -> Verdict:
-    """The verdict on a run with all its repeats, on a drill with its load, or on a series with its steps."""
     match ended:
         case ScenarioResult():
             return Verdict(in_order(_of_run(ended)).reasons, ended.is_trial)
@@ -146,7 +137,6 @@ def verdict_of(ended: ScenarioResult | DrillEnded | Series) -> Verdict:
 
 
 def in_order(reasons: Iterable[ExitReason]) -> Verdict:
-    """The verdict for these reasons, each counted once."""
     order = {code: place for place, code in enumerate(EXIT_ORDER)}
     return Verdict(tuple(sorted(dict.fromkeys(reasons), key=lambda one: order.get(one.code, len(order)))))
 
@@ -179,19 +169,17 @@ def _of_run(result: ScenarioResult) -> Iterator[ExitReason]:
 
 
 def of_writes(verification: Verification) -> Iterator[ExitReason]:
-    """The reasons that follow from the verification of writes."""
     return filter(None, [durability_finding(verification).reason])
 
 
 def of_trial(result: ScenarioResult) -> list[ExitReason]:
-    """What a capacity search takes from the verdict on a trial. Overloading the cluster is its purpose."""
+    """Return a trial's reasons that count for the search; overload does not, since that is the search's purpose."""
     expected = [EXIT_OK, *OVERLOAD_CODES]
     expected += [EXIT_UNJUDGED] * (result.outcome.requests == result.outcome.failures)
     return [reason for reason in verdict_of(result).reasons if reason.code not in expected]
 
 
 def of_capacity(series: Series, found: Capacity) -> Iterator[ExitReason]:
-    """The reasons of a capacity search itself."""
     yield from (ExitReason(EXIT_THRESHOLD, text, THRESHOLD_FAILED) for text in found.unmet)
     if found.rps is None:
         measured = found.failing is not None and not (found.generator_bound or series.stopped_early)
@@ -216,7 +204,7 @@ def _of_series(series: Series) -> Iterator[ExitReason]:
 
 
 def of_load(load: ScenarioResult) -> list[ExitReason]:
-    """What the verdict on a drill takes from that on its load."""
+    """Return the reasons of a drill's load that count for the drill."""
     # a locustfile can fail while the rounds, which the probe measures, pass
     of_locustfile = any(finding.check == LOCUSTFILE for finding in load.findings)
     found = [one for one in verdict_of(load).reasons if of_locustfile or one.code != EXIT_NO_SUCCESS]

@@ -1,4 +1,4 @@
-"""What a watch saw of a cluster, in one line."""
+"""Describes read-only monitoring in one line: what it observed, and its polling intervals."""
 
 from __future__ import annotations
 
@@ -9,11 +9,10 @@ from confman_tui.cluster.watched import Watched
 from confman_tui.results.formatting import seconds
 
 WEEK_S = 6 * 86_400.0
-"""Within this time, a day's name says which day it was."""
+"""Up to this age, a weekday's name is unambiguous."""
 
 
 def since(began: float, now: float) -> str:
-    """``since 13:30``, on another day ``since Friday`` or ``since 2026-11-24``, in local time."""
     day, today = datetime.fromtimestamp(began), datetime.fromtimestamp(now)
     if day.date() == today.date():
         return f"since {day:%H:%M}"
@@ -21,7 +20,7 @@ def since(began: float, now: float) -> str:
 
 
 def watch_headline(watched: Watched, now: float) -> str:
-    """``3 elections since Friday (2 spurious, 1 node gone), 12.10 s without a leader``."""
+    """Return a line such as ``3 elections since Friday (2 spurious, 1 node gone), 12.10 s without a leader``."""
     counts = {cause: count for cause, count in watched.elections.items() if count}
     many = sum(counts.values())
     causes = f" ({', '.join(f'{count} {cause.words}' for cause, count in counts.items())})" if many else ""
@@ -36,6 +35,5 @@ def watch_headline(watched: Watched, now: float) -> str:
 
 
 def pace_words(poll_s: float, alert_s: float, probe_s: float | None) -> str:
-    """``polls every 250 ms (alert 50 ms), probe as needed``."""
     probe = "as needed" if probe_s is None else f"every {probe_s * 1000:g} ms" if probe_s else "off"
     return f"polls every {poll_s * 1000:g} ms ({alert_s * 1000:g} ms during incidents), probe {probe}"

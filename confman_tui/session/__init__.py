@@ -1,2 +1,1 @@
-"""One benchmark session, used by both front ends: finds the cluster, seeds data, runs scenarios, causes faults,
-verifies writes."""
+"""The session behind both front ends: finds the cluster, seeds data, runs scenarios, injects faults."""

@@ -12,25 +12,20 @@ from confman_tui.settings.volume import Volume
 
 
 class SessionCommands(Protocol):
-    """Commands to the session. All but `preview_fault` return at once, and all are thread-safe; their effects are
-    reported as events.
-
-    If a command is not possible now, a `NoticeGiven` says why.
-    """
+    """Thread-safe commands to the session. All but the previews and `join` return at once; effects are reported as
+    events, and a refusal as a `NoticeGiven`."""
 
     def start(self, sink: Sink) -> None:
-        """Begin: start the demo cluster if asked, find the cluster, seed. Events go to ``sink``."""
+        """Start the demo cluster if requested, find the cluster and seed it. Events go to ``sink``."""
 
     def run_scenarios(self, names: Sequence[str]) -> None:
-        """Run these scenarios in turn. While something else goes on, they wait (`RunDeferred`) and begin afterwards;
-        those of a later call join them."""
+        """Run these scenarios in turn. While the session is busy, they are queued (`RunDeferred`)."""
 
     def stop(self) -> None:
-        """Stop the present activity (a series, a drill, seeding, verifying), wait for its requests in flight, and drop
-        the scenarios that wait. If they wait for the data, only they are dropped."""
+        """Stop the current activity and drop the queued scenarios. Seeding goes on if scenarios were queued for it."""
 
     def choose_tier(self, tier: str) -> None:
-        """Clean the present tier's data and seed the other's."""
+        """Remove the current tier's data and seed the given tier."""
 
     def override(
         self,
@@ -39,11 +34,10 @@ class SessionCommands(Protocol):
         payload_bytes: int | None = None,
         rate: float | None = None,
     ) -> None:
-        """Set users, seconds, payload and rate of the next runs; None restores the scenario's own (rate: closed
-        loop)."""
+        """Set these for the next runs. None restores the scenario's default (rate: closed loop)."""
 
     def change_rate(self, factor: float) -> None:
-        """Multiply the rate of the present open loop; `RateChanged` has the new one."""
+        """Multiply the rate of the running open loop; `RateChanged` reports the new rate."""
 
     def vary(
         self,
@@ -53,32 +47,25 @@ class SessionCommands(Protocol):
         repeat: int,
         rate_steps: tuple[int, ...] = (),
     ) -> None:
-        """Vary the next runs: each scenario at several numbers of users, payloads or rates (empty: not varied), with
-        ``warmup_s`` seconds of warm-up before each run and ``repeat`` runs of each."""
+        """Set the steps of a series (empty: not varied), the warm-up and the repeats for the next runs."""
 
     def sweep(self, sizes: tuple[int, ...]) -> None:
-        """Measure reads and writes at several numbers of entries, in ascending order."""
+        """Measure reads and writes at each of these key counts, in ascending order."""
 
-    def set_routing(self, routing: str | None, keepalive_s: float) -> None:
-        """Set ``--routing`` and ``--keepalive`` for the next runs."""
+    def set_routing(self, routing: str | None, keepalive_s: float) -> None: ...
 
     def find_capacity(
         self, scenario: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
     ) -> None:
-        """Search for the highest rate of a scenario that meets the thresholds, in trials of ``step_s`` seconds.
+        """Search for the highest rate that meets the thresholds, up to ``max_rate``/s (None: ``--max-rate``)."""
 
-        ``max_rate``: the highest rate to try, per second; None: that of ``--max-rate``.
-        """
-
-    def put_back(self) -> None:
-        """Restore the seeded state by removing what runs have written."""
+    def put_back(self) -> None: ...
 
     def note_screen_lag(self, seconds: float) -> None:
-        """Report the lag of the screen's own loop in the last second, in seconds; called about once a second, for the
-        run's files."""
+        """Report the TUI's event-loop lag for the run's files; called about once a second."""
 
     def seed_after_all(self, volume: Volume) -> None:
-        """Confirm the volume of `ConfirmationNeeded`, and begin again what needed it."""
+        """Confirm the volume of `ConfirmationNeeded`, and restart the activity that needed it."""
 
     def remove_leftovers(self) -> None:
         """Remove the data of earlier runs that did not clean up."""
@@ -90,16 +77,10 @@ class SessionCommands(Protocol):
         """Look for the cluster again (phase OFFLINE)."""
 
     def start_demo(self) -> None:
-        """Start the demo cluster and use it, if there is no cluster (phase OFFLINE) or instead of the one being looked
-        for."""
+        """Start the demo cluster and use it, if no cluster has been found yet."""
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
-        """The effect of a fault. It blocks: finding the process behind a port takes tenths of a
-        second, or more on a busy machine.
-
-        Raises:
-            confman_tui.faults.control.FaultRefusedError: the fault is not possible.
-        """
+        """Return what a fault would do, or raise FaultRefusedError. Blocks for 0.1 s or more to find a process."""
 
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
         """Return the plan of a drill with all its commands. Blocks and raises as `preview_fault` does."""
@@ -108,8 +89,7 @@ class SessionCommands(Protocol):
         """Cause a fault, confirmed where `preview_fault` requires that; ``peer``: the other end of a partition."""
 
     def revive(self) -> None:
-        """Resume, heal or restart every node that this program paused, isolated or killed, and demo nodes that ended by
-        themselves."""
+        """Resume, heal or restart every node that this program faulted, and demo nodes that exited by themselves."""
 
     def drill(self, kind: str, rounds: int) -> None:
         """Start a drill with these values of ``--fault`` and ``--rounds``."""
@@ -118,7 +98,7 @@ class SessionCommands(Protocol):
         """Stop everything, clean up, end the demo cluster; ``PhaseChanged(CLOSED)`` is the end."""
 
     def leave_behind(self) -> str:
-        """What would be left behind if the program ended now, in a sentence; empty if nothing would."""
+        """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
 
     def join(self, timeout_s: float) -> bool:
         """Wait until the session has ended; False if it has not within the time."""

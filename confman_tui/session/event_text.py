@@ -1,7 +1,6 @@
-"""The text of each event's line ("leader lost", "leads", "election", "run done" …), for the screen and headless runs.
+"""Formats events as log lines for the TUI and for headless runs.
 
-The texts may contain text from servers, which the screen cleans before showing it. Each front end has its own names for
-nodes: a log uses whole addresses, the screen only ports.
+Lines may contain text from servers, which the TUI sanitizes. Each front end names nodes in its own way.
 """
 
 from __future__ import annotations
@@ -78,7 +77,7 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 
 class Topic(StrEnum):
-    """The topic of a line, by which the screen's log can be filtered."""
+    """The topic of a line, by which the TUI's log can be filtered."""
 
     CLUSTER = "cluster"
     FAULTS = "faults"
@@ -88,10 +87,9 @@ class Topic(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class EventLine:
-    """One event in words."""
+    """One line of the event log."""
 
     at: float
-    """When it happened."""
     glyph: str
     text: str
     topic: Topic
@@ -99,14 +97,8 @@ class EventLine:
 
 
 def line_of(event: Event, name: Name, known: Collection[float], now: float) -> EventLine | None:
-    """The line of an event; None for events without one (samples, progress, gauges).
-
-    Args:
-        event: what happened.
-        name: how to name a node.
-        known: the origins of elections that already have a line: a further one is about their recovery.
-        now: the time of events without their own.
-    """
+    """Return the event's log line; None for samples, progress and gauges. ``name`` formats a node. ``known`` has the
+    origins of elections already logged. ``now`` is for events without a time."""
     match event:
         case FactObserved(fact):
             return _fact(fact, name)
@@ -163,7 +155,6 @@ def _finding(scenario: str, finding: Finding, now: float) -> EventLine:
 
 
 def _run_line(event: Event, name: Name, now: float) -> EventLine | None:
-    """The line of an event about a run."""
     match event:
         case ScenarioStarted():
             return EventLine(event.at, "▸", _started(event), Topic.RUNS)
@@ -198,7 +189,6 @@ def _run_line(event: Event, name: Name, now: float) -> EventLine | None:
 
 
 def deferred_words(event: RunDeferred | DeferredRunDropped) -> str:
-    """``write-10u starts when the data is there``, ``write-10u starts after write-1u``, or that it won't start."""
     one = len(event.names) == 1
     what = event.names[0] if one else f"{len(event.names)} scenarios"
     if isinstance(event, DeferredRunDropped):
@@ -208,7 +198,6 @@ def deferred_words(event: RunDeferred | DeferredRunDropped) -> str:
 
 
 def refused_words(event: SweepRefused) -> str:
-    """``no sweep: the cluster holds 5,812 entries, 100 of them seeded, and 5,000 were the most asked for``."""
     return (
         f"no sweep: the cluster holds {formatting.count(event.held)} keys, {formatting.count(event.seeded)} of them "
         f"seeded, and {formatting.count(event.largest)} is the largest size requested"
@@ -244,13 +233,13 @@ def _fact(fact: Fact, name: Name) -> EventLine:
 
 
 def election_level(election: Election) -> Level:
-    """A spurious election, and one without a winner, are more than news."""
+    """Return WARNING for an election that was spurious or had no winner, else INFO."""
     worse = election.new_leader is None or election.cause is ElectionCause.SPURIOUS
     return Level.WARNING if worse else Level.INFO
 
 
 def _return(returned: NodeReturn, name: Name) -> EventLine | None:
-    """First its steps, then what it cost, if that was anything."""
+    """Return a line on the recovery's steps or, once it is over, on its cost to clients, if any."""
     node, at = name(returned.node), returned.at + (returned.total_s or 0.0)
     if returned.over:
         cost = cost_words(returned)
@@ -319,7 +308,7 @@ _REPORTED_OTHERWISE = (
 
 
 def _health(event: HealthChanged) -> EventLine | None:
-    """The findings that no other event reports."""
+    """Return a line on the health findings that no other event reports."""
     unlisted = {member.name for member in event.health.members if member.endpoint is None}
 
     def logged(finding: HealthFinding) -> bool:

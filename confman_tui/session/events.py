@@ -1,4 +1,4 @@
-"""The frozen events that the session emits; both front ends (screen, headless) show these and nothing else.
+"""The frozen events that the session emits; the TUI and the headless front end show nothing else.
 
 All times are seconds since the epoch on the program's steady clock (`confman_tui.core.clock`).
 """
@@ -44,26 +44,22 @@ class Phase(StrEnum):
     GATHERING = "gathering"
     """Starting workers, or waiting for those from elsewhere."""
     OFFLINE = "offline"
-    """No cluster, no leader, or a refused key: waits for the user to try again (never in headless runs)."""
+    """No cluster, no leader, or rejected credentials: waits for the user to retry (never in headless runs)."""
     SEEDING = "seeding"
     IDLE = "idle"
     """Seeded, nothing runs."""
     WAITING = "waiting for a leader"
-    """Waiting for a leader, which the requested activity needs."""
     RUNNING = "running"
     STOPPING = "stopping"
     """The run is stopping: it starts no new requests and waits for those in flight."""
     DRILL = "drilling"
-    """An election drill. Files of kept runs hold this value."""
+    """An election drill. Saved runs contain this value."""
     VERIFYING = "verifying"
     CLEANING = "cleaning"
     CLOSED = "closed"
-    """The session has ended completely."""
 
 
 class Level(StrEnum):
-    """The severity of a notice."""
-
     INFO = "info"
     WARNING = "warning"
     ERROR = "error"
@@ -71,8 +67,6 @@ class Level(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class PhaseChanged:
-    """The session's activity changed."""
-
     phase: Phase
     at: float
     detail: str = ""
@@ -81,19 +75,18 @@ class PhaseChanged:
 
 @dataclass(frozen=True, slots=True)
 class WatchModeChanged:
-    """The watch became alert, or calm again."""
+    """Fast polling began (``alert``) or ended."""
 
     alert: bool
     at: float
     reason: str
-    """The first sign, in words."""
+    """The first sign of trouble, as text."""
     pace: WatchPace
-    """Its configured intervals."""
 
 
 @dataclass(frozen=True, slots=True)
 class MetricsScraped:
-    """A node was asked for its own metrics. History: each covers the time since the one before."""
+    """A node's metrics were scraped. Never dropped: each scrape covers the time since the previous one."""
 
     scrape: NodeScrape
 
@@ -113,20 +106,18 @@ class ProgressMade:
 
 @dataclass(frozen=True, slots=True)
 class ScenarioStarted:
-    """A scenario started its first users."""
-
     name: str
     at: float
     users: int
     duration_s: float | None
     entries_before: int
-    """Entries on the cluster before it."""
+    """The number of keys on the cluster before the run."""
     payload_bytes: int
     rate: float | None = None
     """Requests per second of an open loop; None: closed loop."""
 
     warmup_s: float = 0.0
-    """Seconds after ``at`` that are left out of its figures; ``duration_s`` begins after them."""
+    """Seconds after ``at`` that are left out of the results; ``duration_s`` begins after them."""
     run: int = 1
     """Number of this run among the scenario's repeated runs, from 1."""
     runs: int = 1
@@ -138,11 +129,9 @@ class ScenarioStarted:
 
 @dataclass(frozen=True, slots=True)
 class RunDeferred:
-    """Scenarios were requested while something else goes on, and will begin when that has ended. Replaces an earlier
-    event of this kind."""
+    """Scenarios were queued until the current activity ends. Replaces the previous `RunDeferred`."""
 
     names: tuple[str, ...]
-    """All that wait, in their order."""
     at: float
     after: str = ""
     """The activity for which they wait, such as ``write-1u``; empty: until the data is ready."""
@@ -165,40 +154,37 @@ class RateChanged:
     scenario: str
     at: float
     rate: float
-    """Requests per second from now on."""
     before: float
-    """The previous rate."""
 
 
 @dataclass(frozen=True, slots=True)
 class SampleRecorded:
-    """One second of a running scenario. History: never dropped."""
+    """One second of a running scenario. Never dropped."""
 
     scenario: str
     sample: SecondSample
     leader: str | None
     term: int | None
     generator: GeneratorSample | None = None
-    """What this program and its machine used in about that second."""
+    """The load generator's and the machine's CPU use in about that second."""
     limit: GeneratorBound | None = None
     """Since when and why the generator is the limit; None if it isn't."""
 
 
 @dataclass(frozen=True, slots=True)
 class ThresholdsChanged:
-    """The state of a run's thresholds: emitted at its start, and after each second in which a state or a value changed.
-    Not emitted for runs without thresholds."""
+    """The state of a run's thresholds, if it has any: emitted at its start and after each second with a change."""
 
     scenario: str
     at: float
     thresholds: tuple[ThresholdResult, ...]
     broken: tuple[ThresholdResult, ...] = ()
-    """The thresholds that have just been broken for the first time in this run."""
+    """The thresholds that have just failed for the first time in this run."""
 
 
 @dataclass(frozen=True, slots=True)
 class GeneratorWatched:
-    """What this program and its machine used in the last second. A gauge: newer ones replace older ones."""
+    """The load generator's and the machine's CPU use in the last second. A gauge: only the newest counts."""
 
     sample: GeneratorSample
 
@@ -214,7 +200,7 @@ class GeneratorLimitReached:
 
 @dataclass(frozen=True, slots=True)
 class ScenarioEnded:
-    """A scenario's figures are final and its files are written."""
+    """A scenario's results are final and its files are written."""
 
     result: ScenarioResult
     trial: bool = False
@@ -226,12 +212,11 @@ class ElectionAdvanced:
     """Another step of an election in progress was seen."""
 
     election: Election
-    """As far as it is known."""
 
 
 @dataclass(frozen=True, slots=True)
 class VerificationEnded:
-    """The acknowledged writes were read back."""
+    """A run's acknowledged writes were read back."""
 
     scenario: str
     result: Verification
@@ -239,7 +224,7 @@ class VerificationEnded:
 
 @dataclass(frozen=True, slots=True)
 class LateWritesFound:
-    """Late phantoms: refused writes of a run that were absent when it was verified, but are present now."""
+    """Late phantoms: rejected writes that were absent when their run was verified, but are present now."""
 
     scenario: str
     at: float
@@ -249,22 +234,19 @@ class LateWritesFound:
 
 @dataclass(frozen=True, slots=True)
 class RegistersRead:
-    """Reads of registers since the last such event (``--check-reads``); about twice a second."""
+    """The register reads since the last such event (``--check-reads``); about twice a second."""
 
     counts: tuple[tuple[float, int, int, int], ...]
-    """(start of a slot of 50 ms, reads that began in it and were fresh, stale, without an answer), in order, empty
-    slots left out."""
+    """(slot start, fresh, stale, failed) for each 50 ms slot in which reads began, in order."""
     at: float
     oldest: StaleRead | None = None
-    """The greatest age among the stale reads; None if there was none."""
+    """The stale read with the greatest age; None if there was none."""
     first: StaleRead | None = None
     """The first stale read after a period without any, if there is one."""
 
 
 @dataclass(frozen=True, slots=True)
 class CheckEnded:
-    """A check of a run has its finding."""
-
     scenario: str
     finding: Finding
 
@@ -276,47 +258,39 @@ class ReadsJudged:
     scenario: str
     verdict: ReadsVerdict
     strict: bool
-    """Whether reads that no order explains make the program fail (``--check-reads strict``)."""
+    """Whether reads that are not linearizable fail the run (``--check-reads strict``)."""
 
 
 @dataclass(frozen=True, slots=True)
 class DrillRoundEnded:
-    """A drill's round is over."""
-
     round: DrillRound
 
 
 @dataclass(frozen=True, slots=True)
 class SeriesStepEnded:
-    """A step of a series is measured."""
-
     series: Series
-    """The series so far."""
 
 
 @dataclass(frozen=True, slots=True)
 class SeriesEnded:
-    """A series is over, or was stopped, and its files are written."""
-
     series: Series
 
 
 @dataclass(frozen=True, slots=True)
 class SweepRefused:
-    """A sweep is impossible, because the cluster already has more entries than all requested sizes."""
+    """A sweep is impossible, because the cluster already has more keys than all requested sizes."""
 
     held: int
-    """Entries on the cluster."""
+    """The number of keys on the cluster."""
     seeded: int
-    """The seeded ones among them, which remain when the seeded state is restored."""
+    """How many of these keys are seeded, and so remain after a reset."""
     largest: int
-    """The largest size asked for."""
     at: float
 
 
 @dataclass(frozen=True, slots=True)
 class ConfirmationNeeded:
-    """What was asked for would seed so much that the user has to confirm it (`SessionCommands.seed_after_all`)."""
+    """An activity would seed so much that the user has to confirm it (`SessionCommands.confirm_seeding`)."""
 
     volume: Volume
     at: float
@@ -324,8 +298,6 @@ class ConfirmationNeeded:
 
 @dataclass(frozen=True, slots=True)
 class LeftoversFound:
-    """Data of an earlier run that did not clean up was found."""
-
     namespaces: tuple[str, ...]
 
 
@@ -344,13 +316,13 @@ class ConfigurationChanged:
     nodes: tuple[str, ...]
     demo: bool
     faults: tuple[FaultKind, ...] = ()
-    """What can be done to these nodes."""
+    """The faults that can be injected into these nodes."""
     rate: float | None = None
     """Requests per second of the next runs; None: closed loop."""
     user_steps: tuple[int, ...] = ()
-    """The users of each step of a series; empty: ``users`` holds."""
+    """The users of each step of a series; empty: ``users`` applies."""
     payload_steps: tuple[int, ...] = ()
-    """The payloads of each step of a series; empty: ``payload_bytes`` holds."""
+    """The payloads of each step of a series; empty: ``payload_bytes`` applies."""
     warmup_s: float = 0.0
     repeat: int = 1
     reads: Reads = Reads.ALL
@@ -358,9 +330,8 @@ class ConfigurationChanged:
     fsync: bool = False
     """Whether the demo cluster's nodes wait for their disks (``--demo-fsync``)."""
     insecure: bool = False
-    """Whether certificates of nodes are not checked."""
     system: str = ""
-    """What the nodes are, with the version where they tell it: ``etcd 3.5.16``. Empty: not known."""
+    """The system, with its version if the nodes report it: ``etcd 3.5.16``. Empty: unknown."""
     rate_steps: tuple[int, ...] = ()
     """The rates of a series; empty: no such series."""
     routing: str | None = None
@@ -385,9 +356,9 @@ class NoticeGiven:
     calls_for: int = 0
     """The exit code that it causes, unless something worse happens; 0: none."""
     node: str = ""
-    """The node (base URL) that has ended by itself, if that is what it is about; else empty."""
+    """The base URL of the node that exited by itself, if the notice is about that; else empty."""
     word: str = ""
-    """Why that node has ended, in a few words."""
+    """Why that node exited, in a few words."""
 
 
 Event = (
@@ -431,4 +402,4 @@ Event = (
 )
 
 Sink = Callable[[Event], None]
-"""Takes events, on the session's thread; must return at once."""
+"""Receives events on the session's thread; must return at once."""

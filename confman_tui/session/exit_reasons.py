@@ -1,4 +1,4 @@
-"""Collects the reasons for another exit code than 0 from the session's events, for both front ends."""
+"""Collects the reasons for a non-zero exit code from the session's events, for both front ends."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from confman_tui.session.events import DrillEnded, Event, LateWritesFound, Notic
 from confman_tui.settings.scenarios import DRILL_NAME
 
 _ON_THEIR_OWN = (EXIT_OK, EXIT_INTERRUPTED, EXIT_UNWRITTEN)
-"""Parts of a verdict that don't count here: marks, and what the session reports by itself."""
+"""Warnings don't count, and the session itself reports interruptions and unwritten files."""
 
 
 class ExitReasons:
-    """All events in the program's life that cause another exit code than 0."""
+    """The reasons for a non-zero exit code that have occurred since the program started."""
 
     def __init__(self) -> None:
         self._reasons: dict[ExitReason, bool] = {}
@@ -25,19 +25,18 @@ class ExitReasons:
 
     @property
     def code(self) -> int:
-        """The program's exit code according to the reasons so far."""
         return exit_code_of(self._reasons)
 
     def __iter__(self) -> Iterator[ExitReason]:
         return iter(tuple(self._reasons))
 
     def join(self, other: ExitReasons) -> None:
-        """Add the reasons of another object, which another thread may still change."""
+        """Add the reasons of ``other``, which another thread may still be changing."""
         for reason, printed in other._reasons.copy().items():
             self.add(reason.code, reason.text, printed=printed)
 
     def code_with(self, *codes: int) -> int:
-        """The exit code if these codes were added."""
+        """Return the exit code that would result if these codes were added."""
         return exit_code_of((*self._reasons, *(ExitReason(code, "") for code in codes)))
 
     def add(self, code: int, text: str, *, printed: bool = False) -> None:
@@ -74,7 +73,7 @@ class ExitReasons:
             self._reasons.setdefault(reason, False)
 
     def lines(self) -> list[str]:
-        """A line for each reason, the decisive one first; empty if everything was already printed."""
+        """Return a line for each reason, the decisive one first; none if all were already printed."""
         if all(self._reasons.values()):
             return []
         ordered = sorted(self._reasons, key=lambda reason: EXIT_ORDER.index(reason.code))

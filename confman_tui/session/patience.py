@@ -1,5 +1,4 @@
-"""Decides how long the session's end waits for work that may never finish: as long as there is progress, and less if
-the user asks again."""
+"""Limits the wait for cleanup at shutdown: as long as there is progress, and less if the user quits again."""
 
 from __future__ import annotations
 
@@ -10,43 +9,34 @@ from typing import Any
 from confman_tui.core.clock import Clock
 
 STALLED_S = 10.0
-"""After the user has asked for the end, the cleaning may stall for this long, which is longer than an election
-takes."""
+"""How long the cleanup may stall after the user has quit; longer than an election takes."""
 HURRIED_S = 0.8
-"""The same if the user asks during the cleaning."""
+"""How long the cleanup may stall if the user quits during it."""
 LOOK_S = 0.1
-"""Seconds between checks of the cleaning's progress."""
 
 
 class Patience:
-    """Used on the session's loop."""
+    """Runs cleanup work and cancels it when it stalls or takes too long. Used on the session's loop."""
 
     def __init__(self, clock: Clock) -> None:
         self.hurried = asyncio.Event()
-        """Set when the user asks for the end again while the session is already ending."""
+        """Set when the user quits while the session is already shutting down."""
         self._clock = clock
         self._progressed_at = clock()
         self._hurried_at: float | None = None
 
     def progressed(self) -> None:
-        """Note progress."""
         self._progressed_at = self._clock()
 
     def hurry(self) -> None:
-        """Note that the user is waiting for the end."""
+        """Shorten the stall timeout, because the user is waiting."""
         self._hurried_at = self._clock()
         self.hurried.set()
 
     async def while_it_gets_on(self, work: Coroutine[Any, Any, object], within_s: float, *, asked: bool) -> str:
-        """Run the work. Give it up if it takes too long in total, or stalls while the user waits for the end.
+        """Run ``work`` for at most ``within_s``; if the user has quit, only while it calls `note_progress`.
 
-        Args:
-            work: the work, which reports its progress by `progressed`.
-            within_s: most seconds in total.
-            asked: whether the user asked for the end.
-
-        Returns:
-            Why it was given up, in words; empty if it is done. Errors of the work are raised.
+        Returns why the work was cancelled, or "" if it finished. Its errors are raised.
         """
         began = self._clock()
         task = asyncio.create_task(work)

@@ -1,8 +1,7 @@
-"""The session: owns the cluster, its data, the load engine and the stop, and opens and closes them.
+"""The session: opens, owns and closes the cluster, its data and the load engine.
 
-Both front ends use it: the headless one in its own event loop, the screen on a separate thread
-(`confman_tui.session.session_thread`). `confman_tui.session.running.series`, `runs` and `drill` do the measuring, and
-`changes` applies the user's changes; they all get the session. Front ends never measure anything themselves.
+The headless front end runs it in its own event loop, the TUI on a separate thread (`session_thread`). The modules in
+`running` do the measuring; front ends never measure anything themselves.
 """
 
 from __future__ import annotations
@@ -47,17 +46,16 @@ from confman_tui.systems.signs import signs_of
 STOP_WITHIN_S = 3.5
 """How long to wait for requests in flight at a stop: slightly longer than their timeouts."""
 IN_FLIGHT_S = 0.7
-"""The same when the program ends, because their outcome no longer matters."""
+"""Shorter when the program ends, because the outcome of the requests no longer matters."""
 CLEAN_KEY_BY_KEY_WITHIN_S = 86_400.0
 """Deleting keys one by one takes as long as writing them did. It still ends if the cluster stalls."""
 CLEAN_WITHIN_S = 60.0
-"""Default time limit of the cleaning at the end."""
 PROBE_ENDS_S = 0.7
-"""How long to wait for the probe's writes in flight if the user asked for the end."""
 
 
 class Session:
-    """Used on one event loop. The caller must run only one activity (opening, a series, a drill, cleaning) at a time.
+    """The state shared by all work on a cluster. Used on one event loop, for one activity at a time.
+
     `stop` ends the activity, `interrupt` ends it for good, `close` cleans up and may be called at any time.
     """
 
@@ -70,49 +68,35 @@ class Session:
         interactive: bool = False,
         clock: Clock = now,
     ) -> None:
-        """
-        Args:
-            settings: what was asked for.
-            emit: takes the events.
-            make_demo: creates the demo cluster if it is needed.
-            interactive: whether there is a user who can try again.
-            clock: the clock for all times.
-        """
+        """``interactive``: whether there is a user who can try again after an error."""
         self.settings = settings
         self._sink = emit
         self.exit_reasons = ExitReasons()
-        """Reasons for another exit code than 0."""
         self.clock = clock
         self.interactive = interactive
         self.engine = Engine()
         self.connection: Connection | None = None
-        """The cluster in use with everything that belongs to it; None before one is found."""
+        """None until a cluster is found."""
         self.run: ScenarioRun | None = None
-        """The run in progress."""
         self.stop_asked = asyncio.Event()
         """Set when the present activity must end. After `interrupt` it stays set."""
         self.stop_verifying = asyncio.Event()
         """Set when verification must end: a stopped run is still verified, until the next stop."""
         self.ending = asyncio.Event()
-        """Set when the program is ending."""
+        """Set by `interrupt` or `close`."""
         self.is_open = False
         """Whether a cluster was found, and its credentials accepted."""
         self.results: tuple[ScenarioResult, ...] = ()
         """Results of finished scenarios, the latest of each name."""
         self.series: tuple[Series, ...] = ()
-        """Finished series, in order."""
         self.drill: DrillEnded | None = None
-        """The last drill that ended."""
         self.drill_load: ScenarioResult | None = None
-        """The result of its load."""
         self.leaving = asyncio.Event()
-        """Set when the program ends."""
+        """Set only by `interrupt`, when the user quits."""
         self.late: LateCheck | None = None
-        """Reads refused writes of this cluster's runs once more."""
         self.keeping = RunKeeping(self)
-        """Writes the folders of the runs."""
         self.confirmed_bytes = 0
-        """How much the user has agreed to seed into each node."""
+        """How many bytes the user has agreed to seed into each node."""
         self._make_demo = make_demo
         self._worker_wait = WorkerWait(self.engine, self.emit, clock)
         self._loop: asyncio.AbstractEventLoop | None = None
@@ -145,13 +129,12 @@ class Session:
 
     @property
     def chosen_workloads(self) -> tuple[Workload, ...]:
-        """Those of the scenarios that may run; on the screen the user can start any."""
+        """The workloads of the scenarios that may run; in the TUI, the user can start any."""
         names = every_run(self.settings) if self.interactive else chosen_of(self.settings)
         return tuple(workload_of(self.settings, name) for name in names)
 
     @property
     def interrupted(self) -> bool:
-        """Whether the program is ending."""
         return self.ending.is_set()
 
     def begin_activity(self) -> None:
@@ -160,39 +143,34 @@ class Session:
             self.stop_asked.clear()
 
     def stopping(self) -> bool:
-        """Whether the present activity must end."""
         return self.stop_asked.is_set()
 
     def set_run(self, run: ScenarioRun | None) -> None:
-        """Set the present run, which stops, changes of the rate and incidents refer to."""
+        """Set the current run, which stops, rate changes and incidents refer to."""
         self.run = run
         self.cluster.incidents.availability = run.availability if run is not None else None
         if run is not None and not self.interrupted:
             self.stop_verifying.clear()
 
     def keep_result(self, result: ScenarioResult) -> None:
-        """Keep the result of a scenario (not of a series' step), replacing that of its earlier repeats."""
+        """Store a scenario's result (not a series step's), replacing that of its earlier repeats."""
         self.results = (*(held for held in self.results if held.name != result.name), result)
 
     def phase(self, phase: Phase, detail: str = "") -> None:
-        """Report the present activity."""
         self.emit(PhaseChanged(phase, self.clock(), detail))
 
     def notice(self, text: str, level: Level = Level.INFO, *, calls_for: int = 0) -> None:
-        """Show a message to the user; ``calls_for``: see `NoticeGiven`."""
         self.emit(NoticeGiven(level, text, self.clock(), calls_for))
 
     def rest(self) -> None:
-        """Report that the session is idle, unless the program is ending."""
         if not self.interrupted:
             self.phase(Phase.IDLE)
 
     def announce_configuration(self) -> None:
-        """Report the configuration of the next runs."""
         self.emit(self.cluster.configuration(self.settings))
 
     def cluster_summary(self) -> dict[str, object]:
-        """``nodes``, ``leader`` and ``term`` for the JSON document."""
+        """Return ``nodes``, ``leader`` and ``term`` for the JSON document."""
         if self.connection is None:
             return {"nodes": [], "leader": None, "term": None}
         return self.connection.summary()
@@ -200,11 +178,10 @@ class Session:
     # -- opening
 
     async def open(self, *, demo: bool = False) -> None:
-        """Start the demo cluster if asked, find the cluster and its leader, and check the credentials.
+        """Start the demo cluster if requested, find the cluster and its leader, and check the credentials.
 
-        Raises:
-            UsageError: an address, a port or the output folder is wrong, or it would seed too much.
-            ClusterError: no cluster, no leader within ``--wait``, a refused key, or another program's data.
+        Raises UsageError for a wrong address, port or output folder, or too much data to seed. Raises ClusterError for
+        no cluster, no leader within ``--wait``, rejected credentials, or another program's data.
         """
         self.begin_activity()
         if self.is_open:  # only the data was missing, which the user has confirmed now
@@ -262,16 +239,15 @@ class Session:
         return True
 
     def _stopped_before_open(self) -> bool:
-        """Whether the program is ending. Raises ClusterError if only the opening was stopped: without a checked key and
-        a reserved tier, nothing may run on the cluster."""
+        """Return whether the program is ending. Raises ClusterError if only the opening was stopped: nothing may run
+        without checked credentials and a reserved tier."""
         if self.stopping() and not self.interrupted:
             raise ClusterError("stopped while looking for the cluster")
         return self.stopping()
 
     async def connect(self, *, demo: bool = False) -> Connection:
-        """Find the cluster, or start the demo cluster, and wait for its leader; nothing is written. After a stop it
-        returns at once with the present state. Raises as `open` does, and StoppedError if the stop came before it
-        was known what the nodes are."""
+        """Find or start the cluster and wait for its leader, without writing. Returns at once after a stop. Raises as
+        `open` does, and StoppedError if it was stopped before the system was identified."""
         with environment_hint(self.settings):
             return await self._connect(demo=demo)
 
@@ -338,11 +314,7 @@ class Session:
                 loop.call_soon_threadsafe(self.notice, sentence, Level.WARNING)
 
     async def wait_for_workers(self) -> None:
-        """Wait for the workers according to the settings, or until a stop.
-
-        Raises:
-            WorkerError: one can't be started, or too few came.
-        """
+        """Wait for the workers, or until a stop. Raises WorkerError if one can't be started or too few join."""
         plan = worker_plan(self.settings)
         if plan.size:
             self.cluster.monitor.book.stream.settle_s = SETTLE_S
@@ -353,12 +325,11 @@ class Session:
                 raise
 
     def check_volume(self, **changes: Any) -> None:
-        """Check that what will be seeded, with these changes of the settings, is not too much or was confirmed; raises
-        UnconfirmedVolumeError."""
+        """Raise UnconfirmedVolumeError if the settings, with these changes, would seed more than is confirmed."""
         volume.check(replace(self.settings, **changes), self.confirmed_bytes)
 
     async def seed(self) -> None:
-        """Write the tier's keys; after a stop it counts as unseeded. Raises UnconfirmedVolumeError, too."""
+        """Write the tier's keys; after a stop, the tier counts as unseeded. May raise UnconfirmedVolumeError."""
         self.check_volume(payload_steps=())
         await self.require_agreement()
         dataset = self.cluster.dataset
@@ -377,8 +348,7 @@ class Session:
     # -- the end
 
     def stop(self) -> None:
-        """Stop the present activity: no new requests, wait for those in flight, then verify the writes. During
-        verification, stop that."""
+        """Stop the current activity; a stopped run is still verified, unless it is stopped again."""
         self.stop_asked.set()
         if self.run is not None and self.run.outcome is None:
             in_flight = self.engine.health().in_flight
@@ -388,8 +358,7 @@ class Session:
             self.stop_verifying.set()
 
     def interrupt(self) -> None:
-        """Stop for good, because the program is ending. Only the cleaning still waits for nodes, as long as it makes
-        progress."""
+        """Stop for good, because the program is ending. Only the cleanup goes on, as long as it makes progress."""
         self.ending.set()
         if self._closed:
             self._patience.hurry()
@@ -398,7 +367,7 @@ class Session:
         self.stop()
 
     def leave_behind(self) -> str:
-        """The data that would stay on the cluster if the program ended now, in a sentence; empty if none would."""
+        """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
         held = self.connection
         if held is None or not held.dataset.dirty or held.data_is_temporary:
             return ""
@@ -410,11 +379,7 @@ class Session:
         )
 
     async def close(self, *, within_s: float = CLEAN_WITHIN_S) -> None:
-        """Remove all data from the cluster, and end the demo cluster, the engine and all connections.
-
-        Args:
-            within_s: time limit of the cleaning; data that remains after it is reported in a notice.
-        """
+        """Remove the data (reporting what is left after ``within_s``); end the demo, engine and connections."""
         if self._closed:
             return
         self._closed = True
@@ -440,8 +405,7 @@ class Session:
             self.is_open = False
 
     async def read_late(self) -> None:
-        """Read the refused writes of all runs once more, before the data is removed, and add late phantoms to their
-        results and files."""
+        """Re-read all rejected writes before the data is removed, and add late phantoms to the results and files."""
         if self.late is not None:
             await self.late.at_end(self.settings.late_s)
 
@@ -471,7 +435,7 @@ class Session:
             await held.leave()
 
     def abandon(self) -> None:
-        """Leave at once: only resume paused nodes and end the demo cluster. Any thread."""
+        """Resume paused nodes and end the demo cluster at once, without cleanup. Thread-safe."""
         held = self.connection
         if held is not None:
             held.abandon()

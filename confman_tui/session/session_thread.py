@@ -1,8 +1,6 @@
-"""Runs the session on its own thread, for front ends with their own event loop.
+"""Runs the session on its own thread, so that a slow frame of the TUI never delays measurements.
 
-The screen draws on the main thread, so that a slow frame never delays measurements here. Commands come in through the
-loop's thread-safe call, and events go out through the sink. Still, all threads of a process share one interpreter, so
-the load waits while the screen computes; ``--workers 1`` moves the load to another process.
+Threads still share the GIL, so the load waits while the TUI computes; ``--workers 1`` moves it to another process.
 """
 
 from __future__ import annotations
@@ -35,7 +33,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.volume import Volume
 
 CLOSE_WITHIN_S = 4.5
-"""Time limit of the cleaning after the user has quit the screen; remaining data is reported at the next start."""
+"""Time limit of the cleanup after the user has quit the TUI; remaining data is reported at the next start."""
 
 _OPEN = Activity("finding the cluster", lambda session: session.open(), preparing=True)
 _OPEN_DEMO = Activity("starting the demo cluster", lambda session: session.open(demo=True), preparing=True)
@@ -45,11 +43,6 @@ class SessionThread:
     """Implements `confman_tui.session.commands.SessionCommands` over a `Session`."""
 
     def __init__(self, settings: Settings, make_demo: MakeDemo) -> None:
-        """
-        Args:
-            settings: what was asked for.
-            make_demo: creates the demo cluster if it is needed.
-        """
         self._settings = settings
         self._make_demo = make_demo
         self._thread: threading.Thread | None = None
@@ -64,19 +57,16 @@ class SessionThread:
 
     @property
     def crash(self) -> BaseException | None:
-        """A defect of this program that ended an activity, or the session."""
         ended = self._activities.crash if self._activities is not None else None
         return ended or self._crash
 
     @property
     def exit_reasons(self) -> ExitReasons:
-        """The session's reasons for another exit code than 0."""
         return self._session.exit_reasons if self._session is not None else ExitReasons()
 
     # -- the life of the thread
 
     def start(self, sink: Sink) -> None:
-        """See `SessionCommands.start`. Returns when the thread accepts commands."""
         self._sink = sink
         taking_commands = threading.Event()
 
@@ -114,7 +104,6 @@ class SessionThread:
             self._sink(PhaseChanged(Phase.CLOSED, now()))
 
     def join(self, timeout_s: float) -> bool:
-        """See `SessionCommands.join`."""
         if self._thread is None:
             return True
         self._thread.join(timeout_s)
@@ -131,12 +120,9 @@ class SessionThread:
     # -- commands: one activity at a time
 
     def run_scenarios(self, names: Sequence[str]) -> None:
-        """See `SessionCommands.run_scenarios`."""
         self._post(Activities.run, tuple(names))
 
     def drill(self, kind: str, rounds: int) -> None:
-        """See `SessionCommands.drill`."""
-
         def work(session: Session) -> Coroutine[Any, Any, object]:
             changes.plan_drill(session, kind, rounds)
             return run_drill(session)
@@ -144,8 +130,6 @@ class SessionThread:
         self._post(Activities.begin, Activity("the drill", work))
 
     def sweep(self, sizes: tuple[int, ...]) -> None:
-        """See `SessionCommands.sweep`."""
-
         def work(session: Session) -> Coroutine[Any, Any, object]:
             changes.plan_sweep(session, sizes)
             return run_sweep(session)
@@ -155,25 +139,20 @@ class SessionThread:
     def find_capacity(
         self, scenario: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
     ) -> None:
-        """See `SessionCommands.find_capacity`."""
         search = partial(run_capacity, name=scenario, thresholds=thresholds, step_s=step_s, max_rate=max_rate)
         self._post(Activities.begin, Activity("the capacity search", search))
 
     def put_back(self) -> None:
-        """See `SessionCommands.put_back`."""
         self._post(Activities.begin, Activity("resetting the data", changes.put_back, preparing=True))
 
     def choose_tier(self, tier: str) -> None:
-        """See `SessionCommands.choose_tier`."""
         name = f"changing to tier {tier}"
         self._post(Activities.begin, Activity(name, lambda session: changes.choose_tier(session, tier), preparing=True))
 
     def seed_after_all(self, volume: Volume) -> None:
-        """See `SessionCommands.seed_after_all`."""
         self._post(Activities.seed_after_all, volume)
 
     def remove_leftovers(self) -> None:
-        """See `SessionCommands.remove_leftovers`."""
         self._post(Activities.begin, Activity("removing leftovers", changes.remove_leftovers))
 
     def compare_data(self) -> None:
@@ -182,15 +161,12 @@ class SessionThread:
         self._post(Activities.begin, comparison)
 
     def retry(self) -> None:
-        """See `SessionCommands.retry`."""
         self._post(Activities.begin, _OPEN)
 
     def start_demo(self) -> None:
-        """See `SessionCommands.start_demo`."""
         self._post(Activities.begin_instead_of_opening, _OPEN_DEMO)
 
     def stop(self) -> None:
-        """See `SessionCommands.stop`."""
         self._post(Activities.stop)
 
     # -- commands: beside an activity
@@ -202,7 +178,6 @@ class SessionThread:
         payload_bytes: int | None = None,
         rate: float | None = None,
     ) -> None:
-        """See `SessionCommands.override`."""
         self._post(
             Activities.do_at_once, lambda session: changes.override(session, users, duration_s, payload_bytes, rate)
         )
@@ -215,28 +190,23 @@ class SessionThread:
         repeat: int,
         rate_steps: tuple[int, ...] = (),
     ) -> None:
-        """See `SessionCommands.vary`."""
         self._post(
             Activities.do_at_once,
             lambda session: changes.vary(session, user_steps, payload_steps, warmup_s, repeat, rate_steps),
         )
 
     def set_routing(self, routing: str | None, keepalive_s: float) -> None:
-        """See `SessionCommands.set_routing`."""
         self._post(Activities.do_at_once, lambda session: changes.set_routing(session, routing, keepalive_s))
 
     def change_rate(self, factor: float) -> None:
-        """See `SessionCommands.change_rate`."""
         self._post(Activities.do_at_once, lambda session: changes.change_rate(session, factor))
 
     def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
-        """See `SessionCommands.cause_fault`."""
         # Another node may have failed while the confirmation was open.
         warned, self._warned_of_quorum = self._warned_of_quorum == (kind, node), None
         self._post(Activities.cause_fault, kind, node, not warned, peer)
 
     def revive(self) -> None:
-        """See `SessionCommands.revive`."""
         self._post(Activities.do_at_once, lambda session: session.cluster.incidents.tracker.revive(by=BY_PERSON))
 
     # -- commands: on the caller's thread
@@ -246,19 +216,16 @@ class SessionThread:
         return self._session.connection if self._session is not None else None
 
     def note_screen_lag(self, seconds: float) -> None:
-        """See `SessionCommands.note_screen_lag`."""
         cluster = self._connection
         if cluster is not None:
             cluster.watch.note_screen_lag(seconds)
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
-        """See `SessionCommands.preview_fault`."""
         plan = self._injector().preview(kind, node, peer)
         self._warned_of_quorum = (kind, node) if plan.removes_quorum else None
         return plan
 
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
-        """See `SessionCommands.preview_drill`."""
         return preview_drill(self._injector(), kind, rounds)
 
     def _injector(self) -> FaultInjector:
@@ -268,13 +235,11 @@ class SessionThread:
         return cluster.incidents.injector
 
     def leave_behind(self) -> str:
-        """See `SessionCommands.leave_behind`."""
         return self._session.leave_behind() if self._session is not None else ""
 
     # -- commands: the end
 
     def quit(self) -> None:
-        """See `SessionCommands.quit`."""
         self._quit_asked.set()
         quit_event, loop = self._quit, self._loop
         if quit_event is not None and loop is not None:
@@ -282,8 +247,8 @@ class SessionThread:
                 loop.call_soon_threadsafe(quit_event.set)
 
     def abandon(self, within_s: float) -> None:
-        """Leave at once: resume paused nodes and end the demo cluster's processes. If that takes too long, the resume
-        guard and the nodes themselves, which end with this program, do the rest."""
+        """Resume paused nodes and end the demo cluster at once. After ``within_s``, the resume guard and the nodes
+        themselves, which exit with this program, do the rest."""
         session = self._session
         if session is not None:
             # on another thread, because a search for processes may hold the fault injector's lock

@@ -1,4 +1,4 @@
-"""Waits for the workers according to the settings, with progress events and a way to stop."""
+"""Waits for the load workers to join, with progress events and a way to stop."""
 
 from __future__ import annotations
 
@@ -14,14 +14,12 @@ from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, 
 from confman_tui.settings import Settings, worker_token
 
 REPORT_S = 0.5
-"""Seconds between two progress events."""
 SETTLE_S = 0.2
 """How long the stream of writes waits for late reports from workers, which collect writes for 20 ms and may be slow on
 a busy machine. Shorter than the waits at the end of a run and of a drill's round."""
 
 
 def worker_plan(settings: Settings) -> WorkerPlan:
-    """The workers according to the settings."""
     return WorkerPlan(
         settings.workers,
         settings.expect_workers,
@@ -32,8 +30,7 @@ def worker_plan(settings: Settings) -> WorkerPlan:
 
 
 def invitation(plan: WorkerPlan, address: str) -> str:
-    """The line that says how workers can join. It contains the token only if this program created it: one that was set
-    is already known, and should not appear in the log of a CI job."""
+    """Return the command by which workers join. A token that the user set is left out, to keep it out of CI logs."""
     command = f"confman-tui worker --master {address}"
     if plan.token == worker_token.of_this_program():
         return f"workers join: {worker_token.VARIABLE}={plan.token} {command}"
@@ -41,7 +38,7 @@ def invitation(plan: WorkerPlan, address: str) -> str:
 
 
 def open_bind(plan: WorkerPlan) -> str:
-    """A warning about an address that other machines can reach; empty for loopback."""
+    """Return a warning if other machines can reach the workers' port; empty for loopback."""
     host, _port = plan.bind
     if is_loopback(f"http://[{host}]:1" if ":" in host else f"http://{host}:1"):
         return ""
@@ -62,11 +59,7 @@ class WorkerWait:
         self._reported_at: float | None = None
 
     async def wait_for_workers(self, plan: WorkerPlan, stop: asyncio.Event) -> None:
-        """Return when all workers are there.
-
-        Raises:
-            WorkerError: one can't be started, too few came, or ``stop`` was set.
-        """
+        """Wait for all workers. Raises WorkerError if one can't start, too few join, or ``stop`` is set."""
         if not plan.size:
             return
         loop = asyncio.get_running_loop()

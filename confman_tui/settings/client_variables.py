@@ -50,20 +50,14 @@ _UNSUPPORTED = {
 
 
 def variables_set(environ: Mapping[str, str]) -> list[str]:
-    """The names of the variables that ``--from-env`` would read."""
     return [name for table in _SETTING_OF.values() for name in table if environ.get(name)]
 
 
 def read(environ: Mapping[str, str], system: str, flags: Mapping[str, Origin] | None = None) -> dict[str, Origin]:
-    """The settings that the variables stand for, by name, overridden by the flags; always with endpoints.
+    """Return the settings from a system's non-empty variables, overridden by ``flags``; always with endpoints.
 
-    Args:
-        environ: an empty variable counts as not set.
-        system: whose variables; ``auto``: of the only system that has any set.
-        flags: the variables' TLS switch also applies to endpoints among these, which get the same credentials.
-
-    Raises:
-        UsageError: none are set, those of both systems are, or one can't be used.
+    ``auto`` means the only system that has variables set. The variables' TLS switch also applies to endpoints in
+    ``flags``. Raise UsageError if none are set, both systems' are, or one can't be used.
     """
     system, flags = _system(environ, system), flags or {}
     for name, instead in _UNSUPPORTED[system].items():

@@ -1,7 +1,4 @@
-"""Parses the command line into a command and its flags, by the table of settings.
-
-Values stay text here; `confman_tui.settings.resolution` parses them with the same parsers as those of other sources.
-"""
+"""Parses the command line into a command and its flags. `confman_tui.settings.resolution` parses the values."""
 
 from __future__ import annotations
 
@@ -28,13 +25,10 @@ class Parsed:
     command: str
     """``bench`` (no subcommand), or one of `SUBCOMMANDS`."""
     flags: Flags
-    """The texts by setting's name."""
     help_keys: bool = False
-    """Whether only the screen's keys are to be listed (``--help-keys``)."""
     words: tuple[str, ...] = ()
-    """The words after the command, in order; empty for a command that takes none."""
+    """The command's positional arguments."""
     help_thresholds: bool = False
-    """Whether only the possible thresholds are to be listed (``--help-thresholds``)."""
 
 
 def _option(setting: Setting) -> click.Option:
@@ -60,7 +54,6 @@ _COMMAND_LINE = click.Command(
 )
 
 _GENERAL = ("--help", "--help-all", "--help-keys", "--help-thresholds", "--version")
-"""Flags that are not settings."""
 
 
 _ELSEWHERE = {
@@ -74,13 +67,9 @@ _ELSEWHERE = {
 
 
 def parse(argv: Sequence[str]) -> Parsed:
-    """Read the command line.
+    """Parse the command line, or raise UsageError, whose message never repeats a value.
 
-    ``--help``, ``--help-all`` and ``--version`` print to stdout and leave with SystemExit(0).
-
-    Raises:
-        UsageError: an unknown flag or command, a flag without its value, or a flag that the command does not take.
-            The sentence never repeats a value.
+    ``--help``, ``--help-all`` and ``--version`` print to stdout and raise SystemExit(0).
     """
     argv, off = _switched(argv)
     try:
@@ -114,8 +103,7 @@ def parse(argv: Sequence[str]) -> Parsed:
 
 
 def _switched(argv: Sequence[str]) -> tuple[list[str], list[str]]:
-    """The command line with ``--demo`` for ``--demo=yes``, and the names of the switches that are turned off likewise:
-    the environment or the file may have them on."""
+    """Rewrite ``--flag=yes`` as ``--flag``. Return the new arguments and the switches turned off by ``=no``."""
     words, off = list(argv), list[str]()
     end = words.index("--") if "--" in words else len(words)
     for place, word in reversed(list(enumerate(words[:end]))):
@@ -149,7 +137,6 @@ def _flags(context: click.Context) -> dict[str, str | bool | Sequence[str]]:
 
 
 def _command(words: Sequence[str]) -> Sequence[str]:
-    """Take the command and its words off the command line."""
     if not words:
         return [BENCH]
     words = [words[0].lower() if words[0].lower() in SUBCOMMANDS else words[0], *words[1:]]
@@ -188,7 +175,7 @@ def _wrong_value(flag: str) -> str:
 
 
 def _stray_word(word: str) -> str:
-    """The sentence repeats the word only if it looks like a command: it may be an API key without its flag."""
+    """Word the error, repeating the word only if it looks like a command: it may be an API key."""
     allowed = f"the commands are {', '.join(SUBCOMMANDS)}"
     if not re.fullmatch("[a-z][a-z-]{0,15}", word):
         return f"a word on the command line is neither a flag's value nor a command; {allowed}"

@@ -56,11 +56,7 @@ _FLAGS_OF_A_RUN = (
 
 
 def make_consistent(draft: Draft) -> None:
-    """Set the values that follow from other settings.
-
-    Raises:
-        UsageError: two settings contradict each other, or one needs another that is missing.
-    """
+    """Set the values that follow from other settings. Raise UsageError for contradictory or missing ones."""
     _settle_workload(draft)
     _settle_locustfiles(draft)
     _settle_capacity(draft)
@@ -89,7 +85,7 @@ def make_consistent(draft: Draft) -> None:
 
 
 def _settle_read_only(draft: Draft) -> None:
-    """With ``--read-only`` nothing is written or probed, only reading scenarios run, and the entries must exist."""
+    """Restrict ``--read-only`` to reading scenarios on existing keys, without probes."""
     values = draft.values
     if not values["read_only"]:
         if draft.typed("namespace"):
@@ -135,7 +131,7 @@ def _settle_locustfiles(draft: Draft) -> None:
 
 
 def _settle_capacity(draft: Draft) -> None:
-    """A capacity search has one scenario, no faults, and its own defaults."""
+    """Give a capacity search one scenario, no faults, and its own defaults."""
     if draft.command != CAPACITY:
         return
     values, names = draft.values, draft.values["scenario_names"]
@@ -173,7 +169,7 @@ def _settle_scenarios(draft: Draft) -> None:
 
 
 def _settle_drill_load(draft: Draft) -> None:
-    """Only the flag chooses a drill's scenario: a variable or the settings file names those of benchmarks."""
+    """Choose a drill's scenario, from flags only: the environment and the file name those of benchmarks."""
     if draft.command != DRILL or not (draft.typed("scenario") or draft.typed("locustfile")):
         return
     name, *others = draft.values["scenario_names"]
@@ -186,7 +182,7 @@ def _settle_drill_load(draft: Draft) -> None:
 
 
 def _settle_cluster(draft: Draft) -> None:
-    """Demo cluster or named cluster: the source of higher rank wins; with equal rank they contradict each other."""
+    """Choose between the demo and a named cluster by the rank of their sources; equal ranks are an error."""
     if draft.command == DEMO:
         draft.values["demo"] = True
         return
@@ -222,7 +218,7 @@ def _settle_cluster(draft: Draft) -> None:
 
 
 def _settle_schemes(draft: Draft) -> None:
-    """``HOST:PORT`` means https if any TLS setting or https endpoint is given, and http otherwise."""
+    """Prefix ``HOST:PORT`` with https if any TLS setting or https endpoint is given, and otherwise with http."""
     given = {name: draft.values[name] for name in ("host", "nodes") if draft.values[name] is not None}
     tls = any(draft.values[name] for name in ("ca_file", "cert_file", "tls_server_name", "insecure"))
     tls = tls or any("https://" in text.lower() for text in given.values())
@@ -230,7 +226,6 @@ def _settle_schemes(draft: Draft) -> None:
 
 
 def _settle_demo_system(draft: Draft) -> None:
-    """Which system the demo cluster is, and what real etcd decides by itself."""
     values = draft.values
     if not (values["demo"] and values["system"] == ETCD.facts.name):
         _refuse(draft, ["etcd"], "{flag} needs --demo and --system etcd")
@@ -244,7 +239,7 @@ def _settle_demo_system(draft: Draft) -> None:
 
 
 def _needs_relay(draft: Draft) -> bool:
-    """The relay costs CPU, so the demo's etcd gets it only for a round-trip time or where a link fault may come."""
+    """Return whether the demo's etcd needs the relay, which costs CPU: only for an RTT or possible link faults."""
     values = draft.values
     if values["system"] != ETCD.facts.name or not (values["demo"] or draft.command == BENCH):
         return False
@@ -257,7 +252,7 @@ def _needs_relay(draft: Draft) -> bool:
 
 
 def _settle_demo_ports(draft: Draft) -> None:
-    """There must be as many ports as nodes: if only one of the two is given, the other follows from it."""
+    """Make the numbers of ports and nodes match, deriving one from the other."""
     ports, count = draft.values["demo_ports"], draft.values["demo_nodes"]
     if ports is not None and len(ports) in (0, count):
         return
@@ -274,7 +269,7 @@ def _settle_demo_ports(draft: Draft) -> None:
 
 
 def _settle_series(draft: Draft) -> None:
-    """A single value of ``users`` or ``payload`` applies to each run; several are the steps of a series."""
+    """Turn a list of users, rates or payloads into the steps of a series; only one of them may be a list."""
     values = draft.values
     _settle_steps(draft, "users", "user_steps")
     _settle_steps(draft, "rate", "rate_steps")
@@ -312,7 +307,6 @@ def _check_routing(draft: Draft) -> None:
 
 
 def _settle_seed(draft: Draft) -> None:
-    """Random faults get a seed, so that they can be repeated."""
     values = draft.values
     if not (values["faults"] or "").startswith("random:"):
         _refuse(draft, ["seed"], "{flag} is for random faults: it needs --faults random:N")

@@ -13,7 +13,7 @@ MIN_HEARTBEATS = 5
 
 
 def settle_demo_timing(draft: Draft) -> None:
-    """Replace the requested times by the effective ones; raises UsageError if no leader could be kept with them."""
+    """Replace the requested times by the effective ones. Raise UsageError if they allow no stable leader."""
     values, on_etcd = draft.values, draft.values["system"] == ETCD.facts.name
     low, high = values["demo_election_timeout_ms"]
     heartbeat = values["demo_heartbeat_ms"] or (low // 10 if on_etcd else min(100, low // MIN_HEARTBEATS))

@@ -48,7 +48,6 @@ DONE = {
     FaultKind.LOSE: "losing messages",
     FaultKind.PARTITION: "partitioned",
 }
-"""What a node is after each."""
 ROLLING_RESTART = "rolling-restart"
 """The value of ``--fault`` for a drill that stops and restarts each member in turn."""
 ENDS_PROCESS = (FaultKind.KILL, FaultKind.STOP)
@@ -68,26 +67,22 @@ PARTIAL = (*WORSE_LINKS, FaultKind.PARTITION)
 HURTING = (*AWAY, *PARTIAL)
 """All faults, without the kinds that undo them."""
 LINKS = (*CUT_OFF, *PARTIAL)
-"""Faults of Raft links."""
 UNDONE_BY = {
     **dict.fromkeys(ENDS_PROCESS, FaultKind.RESTART),
     FaultKind.PAUSE: FaultKind.RESUME,
     **dict.fromkeys(LINKS, FaultKind.HEAL),
 }
-"""What undoes each fault."""
 USUAL_DELAY_S = 0.2
-"""Default delay of messages (``slow``), in seconds."""
 USUAL_LOSS = 0.2
-"""Default share of lost messages (``lose``)."""
 
 
 def drill_kind(fault: str) -> FaultKind:
-    """The fault in each round of a drill with this ``--fault``."""
+    """Return the fault that each round of a drill with this ``--fault`` injects."""
     return FaultKind.STOP if fault == ROLLING_RESTART else FaultKind(fault)
 
 
 def amount_words(kind: FaultKind, amount: float | None) -> str:
-    """``by 200 ms`` or ``20 %``; empty for a kind that has no amount."""
+    """Return ``by 200 ms`` or ``20 %``; empty for a kind that has no amount."""
     if kind is FaultKind.SLOW:
         return f"by {(USUAL_DELAY_S if amount is None else amount) * 1000:g} ms"
     if kind is FaultKind.LOSE:
@@ -96,8 +91,7 @@ def amount_words(kind: FaultKind, amount: float | None) -> str:
 
 
 def done_words(kind: FaultKind, node: str, amount: float | None, peer: str = "") -> str:
-    """A fault of the node with this name, in words: ``kill :6100``, ``slow :6100 by 200 ms``, ``lose 20 % to
-    :6100``, ``partition :6100 from :6200``."""
+    """Describe a fault, such as ``kill :6100``, ``slow :6100 by 200 ms`` or ``partition :6100 from :6200``."""
     if kind is FaultKind.PARTITION and peer:
         return f"{kind} {node} from {peer}"
     if kind is FaultKind.SLOW:

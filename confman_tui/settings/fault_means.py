@@ -1,8 +1,7 @@
-"""By which means faults are caused on a cluster's nodes: the demo cluster's own, signals to processes of this machine
-(``--allow-faults``), or the user's commands (``--fault-cmd`` and its kin). Pure.
+"""How faults can be injected: by the demo cluster, by local signals, or by the user's commands.
 
-A command is split into words once, as a shell does it, and no shell runs it. Placeholders are replaced within the
-words, so what they stand for never becomes a word, a flag or a command of its own.
+A command is split into words once and run without a shell, so a placeholder's value never becomes a word, a flag or a
+command of its own.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ COMMANDED: Final = tuple(map(FaultKind, ("kill", "restart", "pause", "resume", "
 _OWN_COMMAND: Final = (*COMMANDED, FaultKind.PARTITION)
 FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in _OWN_COMMAND))
 UNDOING: Final = {kind: UNDONE_BY[kind] for kind in (FaultKind.PAUSE, FaultKind.PARTITION, FaultKind.ISOLATE)}
-"""What would last when the program ends, and what undoes it."""
+"""The faults that would outlast the program, each with the kind that undoes it."""
 _WHICH: Final = ("host", "port", "number", "index", "name", "member")
 _WHICH_PEER: Final = tuple(f"peer_{name}" for name in _WHICH)
 _PLACE: Final = re.compile(rf"(?<!\$)\{{({'|'.join((*_WHICH, *_WHICH_PEER))}|signal|fault)\}}")
@@ -32,7 +31,7 @@ _NAME: Final = re.compile(r"(?a)[A-Za-z0-9][A-Za-z0-9._-]{0,252}")
 
 
 def node_command(value: str) -> str:
-    """The text of a command that is run for one node; raises ValueError if it is malformed or the same for all."""
+    """Validate a command for one node. Raise ValueError if it is malformed or has no node placeholder."""
     command = text(value)
     try:
         shlex.split(command)
@@ -45,7 +44,7 @@ def node_command(value: str) -> str:
 
 
 def fault_command(value: str) -> str:
-    """The text of ``--fault-cmd``; raises ValueError also if it is the same for all faults."""
+    """Validate ``--fault-cmd``, which also needs ``{signal}`` or ``{fault}``. Raises ValueError."""
     command = node_command(value)
     if not {"signal", "fault"}.intersection(_PLACE.findall(command)):
         raise ValueError(
@@ -55,7 +54,7 @@ def fault_command(value: str) -> str:
 
 
 def partition_command(value: str) -> str:
-    """The text of ``--partition-cmd``; raises ValueError unless it names both nodes."""
+    """Validate ``--partition-cmd``, which must name both nodes. Raises ValueError."""
     command = node_command(value)
     if not names_peer(command):
         raise ValueError(f"must also say which node is the other end: {', '.join(f'{{{n}}}' for n in _WHICH_PEER)}")
@@ -86,21 +85,15 @@ class FaultMeans:
     """How faults are caused and undone on a cluster."""
 
     demo: bool = False
-    """Whether it is the demo cluster."""
     signals: bool = False
     """Whether processes of this machine may be killed and paused."""
     commands: Mapping[FaultKind, str] = field(default_factory=dict)
-    """The user's, by what they do."""
     links: bool = True
     """Whether a demo cluster's Raft links are this program's own, so that single messages can be dropped."""
 
     @classmethod
     def of(cls, values: Mapping[str, Any], *, demo: bool | None = None) -> FaultMeans:
-        """From the settings' values by field.
-
-        Args:
-            demo: whether the demo cluster is used, if that is not as set.
-        """
+        """Build from the settings' values by field name. ``demo``, if given, overrides that setting."""
         if values["demo"] if demo is None else demo:
             return cls(demo=True, links=values.get("system") != ETCD.facts.name)
         commands: dict[FaultKind, str] = {}
@@ -122,7 +115,7 @@ class FaultMeans:
         )
 
     def why_not(self, kind: FaultKind) -> str:
-        """Why this can't be done to a node, as a clause; empty if it can."""
+        """Return a clause that says why this fault can't be injected; empty if it can."""
         if not self.links and kind in DROPS_MESSAGES:
             return (
                 f"{kind} drops single Raft messages, which the relay between etcd's members can't do in a byte stream "
@@ -141,7 +134,6 @@ class FaultMeans:
         return "a cluster that is not the demo's needs --allow-faults (for nodes on this machine) or --fault-cmd"
 
     def why_no_drill(self, fault: str) -> str:
-        """The same for a drill with this ``--fault``."""
         return self.why_not(drill_kind(fault)) or (self.why_not(FaultKind.RESTART) if fault == ROLLING_RESTART else "")
 
     def template(self, kind: FaultKind) -> tuple[str, ...]:
@@ -154,10 +146,9 @@ class FaultMeans:
         return tuple(_PLACE.sub(lambda place: values.get(place[1], place[0]), word) for word in words)
 
     def words(self, kind: FaultKind, target: Target, peer: Target | None = None) -> tuple[str, ...]:
-        """The command line that does this to a node; ``peer``: the other end of a partition.
+        """Return the command for a node; ``peer`` is the other end of a partition.
 
-        Raises:
-            ValueError: it needs the node's name, which is not plain; the text continues a sentence about the node.
+        Raise ValueError, continuing a sentence about the node, if a needed name is unknown or unsafe.
         """
         peers = {} if peer is None else self._placeholders(kind, peer, "peer_")
         return self._filled(kind, self._placeholders(kind, target, "") | peers)

@@ -37,7 +37,6 @@ _moment = seconds(0.0, 86_400.0, "0 to 24 h", zero=True)
 _length = seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 _delay = seconds(0.0, LONGEST_DELAY_S, f"more than 0 and at most {LONGEST_DELAY_S:g} s")
 _LEAST_SLOT_S = 1.0
-"""Least seconds for each fault of a random schedule."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +68,6 @@ class FaultStep:
 
     @property
     def number(self) -> int | None:
-        """The node's number in a target such as ``node:2``."""
         return int(self.target.removeprefix(NODE)) if self.target.startswith(NODE) else None
 
     @property
@@ -89,7 +87,7 @@ class FaultStep:
 
 @dataclass(frozen=True, slots=True)
 class RandomFaults:
-    """A number of random faults (``random:6``): `draw` makes a schedule from it once a run's length is known."""
+    """A request for random faults (``random:6``), which `random_schedule` fulfils once the run's length is known."""
 
     count: int
 
@@ -105,7 +103,7 @@ class ScheduleError(ValueError):
 
 
 def parse(text: str) -> Schedule | RandomFaults:
-    """A schedule from its text, its steps in order of time; raises ScheduleError."""
+    """Parse a schedule and sort its steps by time. Raises ScheduleError."""
     if match := _RANDOM.fullmatch(text.strip()):
         if not 1 <= int(match[1]) <= MOST_STEPS:
             raise ScheduleError(f"{shown(text.strip())} must ask for 1 to {MOST_STEPS} faults")
@@ -119,16 +117,11 @@ def parse(text: str) -> Schedule | RandomFaults:
 
 
 def written(schedule: Schedule) -> str:
-    """The text of a schedule, which `parse` reads."""
     return "; ".join(map(str, schedule))
 
 
 def from_setting(text: str) -> str:
-    """Read the value of ``--faults``, a schedule or ``@FILE``, and return it in the form of `written`.
-
-    Raises:
-        ValueError: it is not a schedule, or the file can't be read.
-    """
+    """Read ``--faults``, a schedule or ``@FILE``, and return its normalised text. Raises ValueError."""
     text = text.strip()
     if text.startswith("@"):
         path = file(text[1:])
@@ -148,8 +141,7 @@ def from_setting(text: str) -> str:
 
 
 def _parts(text: str) -> Iterator[str]:
-    """The texts of the steps, which semicolons separate. In a file, line breaks do so, too, and ``#`` begins a
-    comment."""
+    """Yield the steps' texts, which semicolons or line breaks separate. ``#`` begins a comment."""
     for line in text.splitlines():
         for part in line.split("#", 1)[0].split(";"):
             if part.strip():
@@ -196,7 +188,6 @@ def _share(text: str) -> float:
 
 
 def _time(value: float) -> str:
-    """A time in the form of ``--duration``: in seconds or, below one second, in whole milliseconds."""
     ms = round(value * 1000, 6)
     return f"{ms:.6f}".rstrip("0").rstrip(".") + "ms" if 0 < value < 1 else f"{value:.9f}".rstrip("0").rstrip(".") + "s"
 
@@ -206,16 +197,9 @@ def _percent(share: float) -> str:
 
 
 def check(schedule: Schedule, means: FaultMeans, *, nodes: int, ends_s: float | None) -> None:
-    """Check that a schedule can be carried out in a run.
+    """Raise ScheduleError for the first step that can't be carried out.
 
-    Args:
-        schedule: the steps, in order of time.
-        means: how faults are caused.
-        nodes: how many the cluster has.
-        ends_s: when the run ends, in seconds from its first request; None: not known.
-
-    Raises:
-        ScheduleError: names the first wrong step.
+    ``ends_s`` is the run's end in seconds from its first request, or None if unknown.
     """
     for step in schedule:
         if step.kind is not None and (why := means.why_not(step.kind)):
@@ -238,8 +222,7 @@ def _nodes(count: int) -> str:
 
 
 def _check_quorum(schedule: Schedule, nodes: int) -> None:
-    """Check that faults that are never undone leave a majority. ``leader`` and ``follower`` are resolved only during
-    the run, so each one counts as a different node."""
+    """Check that faults that are never undone leave a majority, counting each role target as another node."""
     standing: list[FaultStep] = []
     for number, step in enumerate(schedule):
         if step.kind is None:
@@ -262,12 +245,7 @@ def _revived(later: Schedule, step: FaultStep) -> bool:
 
 
 def draw(count: int, seed: int, length_s: float, nodes: int, means: FaultMeans) -> Schedule:
-    """A schedule of random faults, one after another, each undone before the next. The same arguments give the same
-    schedule.
-
-    Raises:
-        ScheduleError: the run is too short for this number of faults.
-    """
+    """Return a reproducible schedule of random faults that don't overlap. Raise ScheduleError if they don't fit."""
     slot = length_s / count
     if slot < _LEAST_SLOT_S or nodes < 2:
         why = "needs at least two nodes" if nodes < 2 else f"needs a run of at least {count * _LEAST_SLOT_S:g} s"

@@ -105,7 +105,7 @@ _BRIEFLY = {
     "fault": "kill (default), pause, rolling-restart …",
     "entries": "key counts, such as 100,1000,5000",
 }
-"""Descriptions for it, where the usual one is longer than a line."""
+"""One-line descriptions for the short ``--help``."""
 _TOPICS = {
     **dict.fromkeys((RUNS, COMPARE, REPORT, REPLAY, EXPORT), "runs"),
     **dict.fromkeys((STATUS, WATCH), "health"),
@@ -113,13 +113,11 @@ _TOPICS = {
     DRILL: "faults",
     CHECK: "checks",
 }
-"""The page of the manual that explains a command."""
 _FLAG_WIDTH = 26
 """Width of the flags' column; the text of a longer flag starts on the next line."""
 
 
 def help_text(command: str, *, everything: bool = False) -> str:
-    """The text of ``--help`` for a command, or of ``--help-all``, wrapped to the terminal's width."""
     short = () if everything else _MOST_USED.get(command, ())
     formatter = click.HelpFormatter(max_width=10_000)
     general = [("-h, --help", "show this help message and exit")]
@@ -161,7 +159,6 @@ def help_text(command: str, *, everything: bool = False) -> str:
 
 
 def _groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:
-    """All flags of a command, under their headings."""
     shown = [setting for setting in SETTINGS if command in setting.commands]
     return [
         (name, [flag_row(setting, command) for setting in settings])
@@ -176,7 +173,6 @@ def _brief(setting: Setting, command: str) -> tuple[str, str]:
 
 
 def flag_row(setting: Setting, command: str) -> tuple[str, str]:
-    """A setting's flag, or its variable if it has none, and its description for this command."""
     text = setting.help
     if setting.env_only:
         return str(setting.env), text
@@ -190,7 +186,6 @@ def flag_row(setting: Setting, command: str) -> tuple[str, str]:
 
 
 def _environment() -> str:
-    """Environment variables, settings file and exit codes, which are the same for all commands."""
     variables = [(setting.env, setting.flag) for setting in SETTINGS if setting.env and not setting.env_only]
     width = max(len(name) for name, _ in variables)
     lines = ["", "environment variables (precedence: flags, environment, settings file):"]

@@ -14,11 +14,11 @@ class Rank(IntEnum):
 
     DEFAULT = 0
     REMEMBERED = 1
-    """The theme last chosen on the screen."""
+    """The theme last chosen in the TUI."""
     FILE = 2
     ENVIRONMENT = 3
     CHOSEN = 4
-    """The variables that ``--from-env`` asks for."""
+    """The variables that ``--from-env`` reads."""
     FLAG = 5
 
 
@@ -44,16 +44,13 @@ class Draft:
     """Per setting's name."""
 
     def rank(self, name: str) -> Rank:
-        """Where the setting's value came from."""
         return self.origins[name].rank
 
     def typed(self, name: str) -> bool:
-        """Whether the setting was given on the command line. If only the environment or the file sets it, it may simply
-        not apply here."""
         return self.rank(name) is Rank.FLAG
 
     def source(self, name: str) -> str:
-        """The beginning of a sentence about the setting: its flag, its variable, or the file and the key."""
+        """Name a setting's source for the start of a message: its flag, its variable, or the file and key."""
         origin = self.origins[name]
         if origin.rank is Rank.FLAG:
             return f"--{name}"

@@ -32,10 +32,10 @@ class Resolved:
     origins: Mapping[str, Origin]
     """Per setting's name."""
     config_file: Path | None
-    """The settings file that was asked for; it need not exist."""
+    """The settings file's path; it need not exist."""
 
     def explain(self) -> str:
-        """The text of ``--print-config``: a line per setting with its value and its source. The API key is hidden."""
+        """Return the text of ``--print-config``: each setting's value and source, with secrets hidden."""
         rows = []
         for setting in SETTINGS:
             if setting.flag_only or self.settings.command not in setting.commands:
@@ -66,18 +66,10 @@ def resolve(
     remembered_theme: str | None = None,
     words: tuple[str, ...] = (),
 ) -> Resolved:
-    """Determine every setting.
+    """Determine every setting, or raise UsageError, which names the flag, variable or file at fault.
 
-    Args:
-        command: ``bench``, or one of `confman_tui.settings.setting.SUBCOMMANDS`.
-        flags: The values from the command line (`confman_tui.settings.command_line.parse`).
-        environ: The environment, usually ``os.environ``. An empty variable counts as not set.
-        config_file: The default file, usually `confman_tui.core.paths.config_file`; None reads none.
-        remembered_theme: The theme chosen last on the screen (`confman_tui.settings.themes`).
-        words: The words after the command.
-
-    Raises:
-        UsageError: a value is wrong, or two settings contradict each other; names the flag, variable or file.
+    An empty variable counts as not set. ``config_file`` is the default settings file (None reads none), and ``words``
+    are the command's positional arguments.
     """
     if "config" in flags:
         config_file = _named_file(str(flags["config"]))
@@ -101,13 +93,9 @@ def resolve(
 
 
 def from_fields(texts: Mapping[str, str]) -> Settings:
-    """The settings that a dialog's fields ask for: each text is what its flag would have, and an empty one the default.
+    """Build settings from a dialog's texts by setting name; an empty text means the default.
 
-    Args:
-        texts: By setting's name, such as ``users`` or ``payload``.
-
-    Raises:
-        ValueError: one is wrong, or two contradict each other. It says what the command line says, without dashes.
+    Raise ValueError with the command line's message, without the flags' dashes.
     """
     try:
         return resolve(BENCH, {name: text for name, text in texts.items() if text.strip()}, {}).settings
@@ -116,7 +104,6 @@ def from_fields(texts: Mapping[str, str]) -> Settings:
 
 
 def _named_file(text: str) -> Path:
-    """The file of ``--config``. Unlike the default one, it must exist."""
     try:
         path = values.file(text)
         path.stat()
@@ -134,11 +121,7 @@ def _value(setting: Setting, text: str | None) -> Any:
 
 
 def check_keys(resolved: Resolved, known: Collection[str]) -> None:
-    """Check the binding ids of the table ``[keys]``, which only the screen knows.
-
-    Raises:
-        UsageError: one of them is not among ``known``.
-    """
+    """Raise UsageError if the ``[keys]`` table has a binding ID that is not among the TUI's ``known`` ones."""
     for binding in resolved.settings.keys:
         if binding not in known:
             close = closest(binding, known)

@@ -25,15 +25,13 @@ class Reads(StrEnum):
     """Which nodes get the requests of scenarios that need no leader: reads, and mixed reads and writes."""
 
     ALL = "all"
-    """Spread over the nodes: users are assigned in turn, starting at the entry. A user that also writes sends its
-    writes to the same node, which redirects them to the leader."""
+    """Users are spread over the nodes in turn, starting at ``--host``. Their writes go to the same node."""
     ENTRY = "entry"
-    """All to the entry, writes too, as the original suite's ``--host`` does."""
+    """All to the ``--host`` endpoint, writes too, as in the original suite."""
     LEADER = "leader"
     """All to whichever node leads, writes too."""
     FOLLOWERS = "followers"
-    """Reads are spread over the followers. Writes go to the leader directly: a client that knows the followers also
-    knows the leader."""
+    """Reads are spread over the followers, and writes go directly to the leader."""
 
 
 class Routing(StrEnum):
@@ -50,7 +48,6 @@ class Routing(StrEnum):
 KEEPALIVE_S = 40.0
 """Default of ``--keepalive``: the Kubernetes API server pings etcd after 30 s and waits for 10 s."""
 REQUEST_TIMEOUT_S = 2.0
-"""Default of ``--request-timeout``, in seconds."""
 DRILL_NAME = "drill"
 """The name of a drill's load, in events and file names."""
 DRILL_LOAD = "write-10u"
@@ -64,7 +61,7 @@ class Scenario:
     """One scenario of the catalogue. A new one needs no change elsewhere."""
 
     key: str
-    """The key that starts it on the screen."""
+    """The key that starts the scenario in the TUI."""
     name: str
     users: int
     duration_s: float
@@ -89,7 +86,7 @@ class Scenario:
         workload: Workload | None = None,
         rate: float | None = None,
     ) -> None:
-        """``write_share`` and ``wait_s`` are short for a ``workload`` of gets and puts with that think time."""
+        """Create a scenario. ``write_share`` and ``wait_s`` are short for a ``workload`` of gets and puts."""
         if workload is None or write_share is not None:
             workload = Workload.put_get(write_share or 0.0, workload.think_s if workload else (0.0, 0.0))
         if wait_s is not None:
@@ -100,16 +97,14 @@ class Scenario:
 
     @property
     def write_share(self) -> float:
-        """Share of writes among the requests, 0 to 1."""
         return self.workload.write_share
 
     @property
     def wait_s(self) -> tuple[float, float]:
-        """Minimum and maximum think time, in seconds."""
         return self.workload.think_s
 
     def without_value_sizes(self) -> Scenario:
-        """The same with values as large as ``--payload`` says."""
+        """Return a copy whose value size comes from ``--payload``."""
         return replace(self, workload=replace(self.workload, value_sizes=()))
 
 
@@ -135,13 +130,12 @@ WORKLOAD_KEY = "0"
 
 
 def custom(workload: Workload, users: int = 10, duration_s: float = 30.0, rate: float | None = None) -> Scenario:
-    """The scenario of a workload file or a preset."""
     target = Target.LEADER if workload.write_share == 1 else Target.ANY
     return Scenario(WORKLOAD_KEY, workload.name, users, duration_s, target, workload=workload, rate=rate)
 
 
 def _ycsb(name: str, reads: float, updates: float) -> Scenario:
-    """A core workload of the Yahoo! Cloud Serving Benchmark. Its record of ten 100-byte fields is one value here."""
+    """Build a YCSB core workload. Its record of ten 100-byte fields is one value here."""
     mix = {OperationKind.GET: reads, OperationKind.OVERWRITE: updates}
     return custom(Workload(mix, keys=1000, distribution=Distribution.ZIPFIAN, value_sizes=((1000, 1),), name=name))
 
@@ -164,12 +158,11 @@ PRESETS: tuple[Scenario, ...] = (
 
 
 def names() -> tuple[str, ...]:
-    """The names of all scenarios, in the catalogue's order."""
     return tuple(scenario.name for scenario in CATALOGUE)
 
 
 def by_name(name: str) -> Scenario:
-    """The built-in scenario or preset of that name; KeyError when there is none."""
+    """Return the built-in scenario or preset of that name, or raise KeyError."""
     for scenario in (*CATALOGUE, *PRESETS):
         if scenario.name == name:
             return scenario
@@ -177,7 +170,7 @@ def by_name(name: str) -> Scenario:
 
 
 def ran_as(name: str, users: int) -> str:
-    """A scenario's name with another number of users: ``read-50u`` for ``read-10u`` with 50."""
+    """Replace the user count in a scenario's name: ``read-50u`` for ``read-10u`` and 50."""
     return re.sub(r"-[0-9]+u$", f"-{users}u", name)
 
 
@@ -185,9 +178,9 @@ GROUPS: dict[str, tuple[str, ...]] = {
     "all": tuple(scenario.name for scenario in CATALOGUE if scenario.in_suite),
     "suite6": ("write-1u", "write-10u", "write-stress-10u", "read-1u", "read-10u", "mixed-10u"),
 }
-"""Names for several scenarios in turn: those of the original suite's document, and those of its newer script."""
+"""Names for sequences of scenarios: the default ones, and those of the original suite's newer script."""
 
 
 def suite() -> tuple[Scenario, ...]:
-    """The scenarios that ``all`` runs, in order."""
+    """Return the default scenarios, which ``all`` runs, in order."""
     return tuple(scenario for scenario in CATALOGUE if scenario.in_suite)

@@ -31,7 +31,6 @@ SUBCOMMANDS = {
     CHECK: "check a saved run again, or a history file for linearizability",
     DOCS: "show the manual; as plain text in a pipe",
 }
-"""Description of each subcommand in ``--help``."""
 WORDS = {
     RUNS: "[list | show ID | label ID TEXT | rm ID… | prune --keep N]",
     COMPARE: "A B | A..B",
@@ -41,7 +40,7 @@ WORDS = {
     CHECK: "ID | FILE",
     DOCS: "[TOPIC]",
 }
-"""The words that follow a subcommand; those not listed take none."""
+"""Each subcommand's positional arguments; those not listed take none."""
 
 BENCH_ONLY = frozenset({BENCH})
 BENCH_OR_DRILL = frozenset({BENCH, DRILL})
@@ -53,7 +52,7 @@ MONITORING = frozenset({STATUS, WATCH})
 POLLS = MAKES_LOAD | MONITORING
 NEEDS_CLUSTER = POLLS | {CLEAN}
 READS_RUNS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT, CHECK})
-"""Commands that work on kept runs and need no cluster."""
+"""Commands that work on saved runs and need no cluster."""
 EVERY_COMMAND = NEEDS_CLUSTER | {DEMO, WORKER} | READS_RUNS
 """All but ``docs``, which reads no settings."""
 
@@ -66,22 +65,18 @@ class Setting:
     """How one field of `Settings` can be set: by flag, environment variable, settings file or default."""
 
     field: str
-    """The field of `Settings` that it fills."""
     name: str
     """The flag without its dashes, and the key in the settings file."""
     metavar: str
     """The placeholder of the value in ``--help``; empty for a switch."""
     group: str
-    """Its heading in ``--help``."""
     commands: frozenset[str]
-    """The commands that accept it."""
     parse: Callable[[str], Any]
     """Parses the text; raises ValueError with the end of a sentence."""
     default: str | None
     """The default as text; None: not set."""
     help: str
     short: str = ""
-    """Its short form, such as ``-o``; empty: it has none."""
     alias: str = ""
     """Another flag for it, as other tools spell it; also a key of the settings file."""
     many: bool = False
@@ -91,9 +86,8 @@ class Setting:
     by_scenario: bool = False
     """The settings file may hold a table instead, with a value or an array by scenario's name or ``all``."""
     flag_only: bool = False
-    """It is a request for this one call, so the environment and the file can't set it."""
+    """Only a flag can set it, because it applies to one invocation."""
     secret: bool = False
-    """Its value is never shown."""
     bare: str = ""
     """Its value where the flag is given without one; empty: it needs one."""
     env_only: bool = False
@@ -102,23 +96,19 @@ class Setting:
     """With ``env_only``: the settings file may set it, too."""
 
     def parts(self, text: str) -> list[str]:
-        """The texts of several values in one. No threshold begins with a digit, so a comma before one is a decimal
-        comma; one within braces is part of a request's name."""
+        """Split a text at the commas between values; in thresholds, not at decimal commas or within braces."""
         return re.split(r",(?!\s*\d|[^{]*\})", text) if self.by_scenario else text.split(",")
 
     @property
     def flag(self) -> str:
-        """The flag as typed on the command line, if there is one."""
         return f"--{self.name}"
 
     @property
     def env(self) -> str | None:
-        """The environment variable, None when there is none."""
         return None if self.flag_only else ENV_PREFIX + self.name.upper().replace("-", "_")
 
     @property
     def switch(self) -> bool:
-        """True for a flag without a value."""
         return not self.metavar
 
 
@@ -136,11 +126,10 @@ def setting(
     bare: str = "",
     **more: bool,
 ) -> Any:
-    """A field of `Settings` that can be set. The arguments are those of `Setting`, except for two.
+    """Declare a settable field of `Settings`; most arguments are those of `Setting`.
 
-    Args:
-        usage: The flag and its metavar, such as ``--wait TIME``; a flag alone is a switch, which is off by default.
-        repr: False if the value may be a secret.
+    ``usage`` is the flag with its metavar (``--wait TIME``); a flag alone is a switch, off by default. Pass
+    ``repr=False`` for possible secrets.
     """
     flag, _, metavar = usage.partition(" ")
     described: dict[str, Any] = {

@@ -29,25 +29,18 @@ class FileSettings:
     texts: Mapping[str, str] = field(default_factory=dict)
     """The values by setting, as a flag would have them."""
     keys: Mapping[str, str] = field(default_factory=dict)
-    """The keys by binding id."""
     contexts: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-    """The values of each context, by its name."""
 
 
 def read(path: Path) -> FileSettings:
-    """Read the file; empty if it does not exist.
-
-    Raises:
-        UsageError: the file can't be read, is not TOML, or has a key or a type that is not allowed. The sentence
-            names the file, the key and what is allowed.
-    """
+    """Read the settings file; empty if it does not exist. Raise UsageError if it is unreadable or invalid."""
     table = _by_name(str(path), read_toml(path, "settings file", 'users = 10 or tier = "large"') or {})
     keys, contexts = _keys(path, table.pop(KEYS_TABLE, {})), _contexts(path, table.pop(CONTEXTS_TABLE, {}))
     return FileSettings(_texts(str(path), table), keys, contexts)
 
 
 def _by_name(where: str, table: Mapping[str, object]) -> dict[str, object]:
-    """A table with each key spelled as its flag; raises UsageError for unknown and repeated ones."""
+    """Respell each key as its flag. Raise UsageError for unknown and repeated keys."""
     named: dict[str, object] = {}
     for written, value in table.items():
         name = written.lower().replace("_", "-")
@@ -81,8 +74,7 @@ def _contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
 
 
 def read_toml(path: Path, what: str, example: str) -> dict[str, object] | None:
-    """A TOML file as editors save it; None if it does not exist. Raises UsageError, which calls the file ``what`` and
-    shows ``example`` as a valid line."""
+    """Read a TOML file; None if it is missing. A UsageError calls the file ``what`` and shows ``example``."""
     try:
         return _document(path, read_text(path, what), what, example)
     except (FileNotFoundError, NotADirectoryError):
@@ -111,7 +103,7 @@ def _document(path: Path, text: str, what: str, example: str) -> dict[str, objec
 
 
 def read_text(path: Path, what: str = "settings file") -> str:
-    """The text of a file. Never blocks, as opening a pipe would."""
+    """Read a regular text file of up to 1 MB. Never blocks, as opening a pipe would."""
     descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
     try:
         found = os.fstat(descriptor)
@@ -132,7 +124,7 @@ def _unknown(name: str) -> str:
 
 
 def _text(path: str, setting: Setting, value: object) -> str:
-    """A TOML value as the text that a flag would have, so that one parser serves all sources."""
+    """Convert a TOML value to the text that a flag would have, so that one parser serves all sources."""
     if isinstance(value, bool) and (setting.switch or values.OFF in setting.metavar):
         return str(value).lower()
     if setting.listed and isinstance(value, list) and all(_plain(item) for item in value):
@@ -148,7 +140,6 @@ def _text(path: str, setting: Setting, value: object) -> str:
 
 
 def _by_scenario(path: str, setting: Setting, table: dict[str, object]) -> list[str]:
-    """The values of a table by scenario's name, each prefixed with the name as for a flag."""
     texts = []
     for name, value in table.items():
         values_of = value if isinstance(value, list) else [value]
@@ -164,7 +155,6 @@ def _plain(value: object) -> bool:
 
 
 def _as_typed(value: object) -> str:
-    """A number without an exponent, and without decimals where it has none, as a flag would have it."""
     return f"{value:.0f}" if isinstance(value, float) and value.is_integer() else str(value)
 
 

@@ -29,11 +29,7 @@ _OF_ONE_CLUSTER = frozenset(
 
 
 def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, path: Path | None) -> _Layer:
-    """The winning source of each setting that has one.
-
-    Raises:
-        UsageError: the context is not in the file, or ``--from-env`` finds nothing usable.
-    """
+    """Return each given setting's winning source. Raise UsageError for a bad context or ``--from-env``."""
     typed = {name: Origin(Rank.FLAG, "flag", _text(value)) for name, value in flags.items()}
     variables = {
         setting.name: Origin(Rank.ENVIRONMENT, setting.env, environ[setting.env])
@@ -74,7 +70,7 @@ def _names_cluster(layer: _Layer) -> bool:
 
 
 def _general(layer: _Layer) -> _Layer:
-    """The settings of a source that also apply to a cluster other than its own."""
+    """Drop a source's cluster-specific settings if it names a cluster of its own."""
     if not _names_cluster(layer):
         return layer
     return {name: origin for name, origin in layer.items() if name not in _OF_ONE_CLUSTER}

@@ -1,4 +1,4 @@
-"""The screen's themes, and the last chosen one, which the program remembers."""
+"""The TUI's themes, and the last chosen one, which the program remembers."""
 
 from __future__ import annotations
 
@@ -31,11 +31,10 @@ THEMES = (
     "ansi-dark",
     "ansi-light",
 )
-"""Textual's own themes. Listed here, so that a wrong name is refused before the screen opens."""
+"""Textual's own themes, listed here so that a wrong name is refused before the TUI opens."""
 
 
 def chosen_last(file: Path | None = None) -> str | None:
-    """The last chosen theme; None if there is none, or if the stored name is not a theme."""
     file = file or paths.theme_file()
     try:
         # reading a pipe would block

@@ -11,12 +11,12 @@ from confman_tui.settings.tiers import TIERS
 from confman_tui.settings.values import size_words
 
 MOST_BYTES = 2 * 1024**3
-"""Most bytes that seeding puts into each node unless confirmed: four times the largest tier with its own values."""
+"""Per node: four times the largest tier with its own values."""
 
 
 @dataclass(frozen=True, slots=True)
 class Volume:
-    """Entries that seeding writes."""
+    """The number and size of the values that seeding writes."""
 
     entries: int
     value_bytes: int
@@ -34,7 +34,6 @@ class UnconfirmedVolumeError(UsageError):
     """Seeding would write more than `MOST_BYTES`, and nobody has confirmed that."""
 
     def __init__(self, volume: Volume) -> None:
-        """``volume``: what would be written."""
         super().__init__(
             f"seeding would write {volume}, and more than {size_words(MOST_BYTES)} needs --yes; "
             "or choose a smaller --tier, --payload or --entries"
@@ -43,8 +42,7 @@ class UnconfirmedVolumeError(UsageError):
 
 
 def largest(settings: Settings) -> Volume:
-    """The most that seeding will write at once: the tier, its values of another size in a series of payloads that reads
-    them, or the entries of a sweep."""
+    """Return the most data that the tier, a series of payloads or a sweep will seed at once."""
     tier = TIERS[settings.tier]
     usual = tier.value_bytes or settings.payload_bytes
     if settings.command == SWEEP:
@@ -54,15 +52,7 @@ def largest(settings: Settings) -> Volume:
 
 
 def check(settings: Settings, confirmed_bytes: int = 0) -> None:
-    """Check what seeding will write.
-
-    Args:
-        settings: What was asked for.
-        confirmed_bytes: As much was confirmed on the screen.
-
-    Raises:
-        UnconfirmedVolumeError: it is more than `MOST_BYTES`, and not confirmed.
-    """
+    """Raise UnconfirmedVolumeError if seeding exceeds the limit and what was confirmed in the TUI or by ``--yes``."""
     volume = largest(settings)
     if volume.size > max(MOST_BYTES, confirmed_bytes) and not (settings.yes or settings.read_only):
         raise UnconfirmedVolumeError(volume)

@@ -1,5 +1,4 @@
-"""The workers' token, with which a worker proves that it was invited. Only the environment can set it, since other
-users of a machine can read command lines."""
+"""The secret that authenticates workers. Only the environment sets it: other users can read command lines."""
 
 from __future__ import annotations
 
@@ -11,11 +10,9 @@ import secrets
 
 VARIABLE = "CONFMAN_BENCH_WORKER_TOKEN"
 LEAST_BYTES = 16
-"""128 bits: nobody guesses those."""
 _MOST_CHARACTERS = 1024
 _LEAST_DIFFERENT = 8
-"""Least number of different bytes: 16 random bytes have fewer only once in 10 ** 10 times, a repeated word always
-does."""
+"""16 random bytes have fewer only once in 10 ** 10 times; a repeated word always does."""
 _ALLOWED = (
     "must be at least 128 random bits: 32 or more hex digits (`openssl rand -hex 16`), or as much in base64 "
     "(`openssl rand -base64 24`)"
@@ -23,12 +20,9 @@ _ALLOWED = (
 
 
 def parse(text: str) -> str:
-    """Convert the token from hex or base64 to lower-case hex digits.
+    """Convert a hex or base64 (either alphabet) token to lower-case hex.
 
-    Text that only has hex digits is read as hex, anything else as base64 (RFC 4648, either alphabet, padded or not).
-
-    Raises:
-        ValueError: it is neither, too short, or visibly not random. The sentence never repeats it.
+    Raise ValueError, without repeating the token, if it is malformed, too short or visibly not random.
     """
     text = text.strip()
     if len(text) > _MOST_CHARACTERS:
@@ -55,5 +49,4 @@ def _decoded(text: str) -> bytes | None:
 
 @functools.cache
 def of_this_program() -> str:
-    """A random token, the same one throughout this process."""
     return secrets.token_hex(LEAST_BYTES)

@@ -24,13 +24,11 @@ class OperationKind(StrEnum):
     """What a request does. Statistics are keyed by it, and its value names it in files and thresholds."""
 
     GET = "get"
-    """Reads one key."""
     PUT = "put"
     """Writes a key that was never used before."""
     OVERWRITE = "overwrite"
     """Writes one of the workload's keys again."""
     DELETE = "delete"
-    """Deletes one of the workload's keys."""
     LIST = "list"
     """Reads all keys under a prefix, with their values."""
     CAS = "cas"
@@ -57,16 +55,13 @@ class Workload:
     mix: Mapping[OperationKind, float] = field(hash=False)
     """The positive weight of each operation that is sent."""
     think_s: tuple[float, float] = (0.0, 0.0)
-    """Minimum and maximum think time between two requests of a user, in seconds."""
     keys: int = 0
     """Number of keys that are created for the run. 0: none, and reads go to the tier's seeded keys."""
     distribution: Distribution = Distribution.UNIFORM
     value_sizes: tuple[tuple[int, float], ...] = ()
     """(bytes, weight) of the written values. Empty: ``--payload``."""
     watchers: int = 0
-    """Number of watches on the written keys."""
     leases: int = 0
-    """Number of leases that are kept alive during the run."""
     lease_ttl_s: float | None = None
     """None: the system's default."""
     routing: str | None = None
@@ -76,49 +71,43 @@ class Workload:
     list_size: int = 100
     """How many of the keys a list reads."""
     name: str = ""
-    """Of a workload file or a preset; empty for a built-in scenario."""
+    """The name of a workload file or a preset; empty for a built-in scenario."""
     locustfile: str = ""
     """Absolute path of a locustfile, which decides what is sent: ``mix`` then only says that it may read and write."""
     digest: str = ""
-    """Of the locustfile's code, once a run has imported it."""
+    """The SHA-256 of the locustfile's code, once a run has imported it."""
 
     @classmethod
     def put_get(cls, write_share: float, think_s: tuple[float, float] = (0.0, 0.0)) -> Workload:
-        """Puts of new keys and gets of seeded ones. It stays on HTTP, so that saved runs remain comparable."""
+        """Build a mix of puts of new keys and gets of seeded ones, on HTTP so that saved runs remain comparable."""
         weights = {OperationKind.GET: 1.0 - write_share, OperationKind.PUT: write_share}
         return cls({kind: weight for kind, weight in weights.items() if weight}, think_s, prefers_grpc=False)
 
     def share(self, *kinds: OperationKind) -> float:
-        """The share of these operations among all requests, 0 to 1."""
         return sum(weight for kind, weight in self.mix.items() if kind in kinds) / sum(self.mix.values())
 
     @property
     def write_share(self) -> float:
-        """The share of requests that change data, 0 to 1."""
         return self.share(*WRITE_KINDS)
 
     @property
     def seeded_keys(self) -> int:
-        """How many keys are written before the run."""
         return self.keys if self.share(*_NEED_SEEDING) else 0
 
     @property
     def read_only(self) -> bool:
-        """Whether running it changes nothing on the cluster."""
         return not (self.write_share or self.keys or self.watchers or self.leases)
 
     def sizes(self, payload_bytes: int) -> dict[int, float]:
-        """The weight of each value size, given ``--payload``."""
         return dict(self.value_sizes) or {payload_bytes: 1.0}
 
     def mean_bytes(self, payload_bytes: int) -> int:
-        """The mean value size, given ``--payload``."""
         sizes = self.sizes(payload_bytes)
         return round(sum(size * weight for size, weight in sizes.items()) / sum(sizes.values()))
 
     @property
     def mix_text(self) -> str:
-        """``95 % get, 5 % overwrite``."""
+        """The mix as text, such as ``95 % get, 5 % overwrite``."""
         return ", ".join(f"{self.share(kind) * 100:.3g} % {kind}" for kind in self.mix)
 
     @property

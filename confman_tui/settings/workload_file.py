@@ -28,11 +28,7 @@ _T = TypeVar("_T")
 
 
 def load_workload(source: str) -> Scenario:
-    """The preset of this name, or else the workload in the file at this path.
-
-    Raises:
-        UsageError: the file is missing or invalid. The message names the file, the field and what is allowed.
-    """
+    """Load the preset of this name, or else the workload file at this path. Raises UsageError."""
     presets = {preset.name: preset for preset in scenarios.PRESETS}
     if source.lower() in presets:
         return presets[source.lower()]
@@ -50,7 +46,7 @@ def load_workload(source: str) -> Scenario:
 
 
 def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
-    """The scenario that a parsed file describes; ``stem`` is the file's name. Raises ValueError."""
+    """Build the scenario that a parsed file describes; ``stem`` is the file's name. Raises ValueError."""
     given = {field: _within(field, FIELDS[field], value) for field, value in _known(document, FIELDS, "field").items()}
     if "operations" not in given:
         raise ValueError("the table [operations] is missing; it holds weights such as get = 95 and overwrite = 5")
@@ -70,7 +66,7 @@ def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
 
 
 def _known(table: Mapping[str, object], known: Collection[str], what: str) -> dict[str, object]:
-    """The table with normalised keys. Raises ValueError for an unknown or repeated one."""
+    """Normalise a table's keys. Raise ValueError for an unknown or repeated key."""
     found: dict[str, object] = {}
     for written, value in table.items():
         name = written.strip().lower().replace("-", "_")
@@ -88,7 +84,6 @@ def _known(table: Mapping[str, object], known: Collection[str], what: str) -> di
 
 
 def _within(field: str, parse: Callable[[Any], _T], value: object) -> _T:
-    """Parse a value, naming its field in an error."""
     try:
         return parse(value)
     except ValueError as error:
@@ -136,7 +131,7 @@ def _operations(table: object) -> dict[OperationKind, float]:
 
 
 def _value_sizes(value: object) -> tuple[tuple[int, float], ...]:
-    """One size, a list of equally likely ones, or a table of sizes with weights."""
+    """Parse one size, a list of equally likely sizes, or a table of sizes with weights."""
     listed = value if isinstance(value, list) else [value]
     pairs = list(value.items()) if isinstance(value, dict) else [(size, 1) for size in listed]
     if not 1 <= len(pairs) <= MAX_VALUE_SIZES:
@@ -171,7 +166,6 @@ def _name(text: str) -> str:
 
 
 def name_from(stem: str) -> str:
-    """Return a valid scenario name for a file that states none."""
     name = re.sub(r"[^a-z0-9]+", "-", stem.lower()).strip("-")
     if not name[:1].isalpha() or _is_reserved(name):
         name = f"workload-{name}"
@@ -199,7 +193,6 @@ FIELDS: Mapping[str, Callable[[object], Any]] = {
     "lease_ttl": _scalar(values.seconds(2.0, 3600.0, "2 s to 1 h")),
     "routing": _scalar(values.choice(tuple(Routing))),
 }
-"""The parser of each field."""
 _RENAMED = {"value_size": "value_sizes", "think_time": "think_s", "lease_ttl": "lease_ttl_s", "duration": "duration_s"}
 _OPTIONAL = ("distribution", "value_size", "list_size", "think_time", "watchers", "leases", "lease_ttl", "routing")
 """Fields whose defaults are those of `Workload`."""

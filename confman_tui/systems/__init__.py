@@ -21,7 +21,6 @@ CONFMANS_ACCESS: Final = Access()
 
 
 def supports(system: System, operation: str) -> bool:
-    """Whether a workload may send this operation to a system."""
     if operation == "cas":
         return isinstance(system, Swaps)
     return operation in ("get", "put", "overwrite", "delete") or (operation == "list" and not system.facts.is_plugin)

@@ -1,4 +1,4 @@
-"""Values as systems put them into JSON that can hold any bytes: in base64."""
+"""Checks and decodes base64 values in JSON responses."""
 
 from __future__ import annotations
 
@@ -11,29 +11,28 @@ _PADDING: Final = ord("=")
 
 
 class EncodedValue:
-    """A known value that stands in an answer. To compare bytes costs a tenth of decoding them."""
+    """Finds a known value in a response by comparing base64 bytes, at a tenth of the cost of decoding."""
 
     __slots__ = ("_beginning", "_ending", "_length")
 
     def __init__(self, known: KnownValue, compared: int) -> None:
-        """``compared``: how many of its first characters are kept, at most."""
+        """Prepare to compare at most the first ``compared`` characters of the value, and its length."""
         size = min(known.size, compared)
         # the base64 of a beginning is the beginning of the base64, if three divides its length
         first = known.first(size if size == known.size else size - size % 3)
         self._beginning = b64encode(first.encode())
         self._ending = b"=" * (-known.size % 3) + b'"'
         self._length = (known.size * 4 + 2) // 3
-        """Of the encoded value without its padding."""
 
     def is_behind(self, body: bytes, name: bytes, start: int) -> bool:
-        """Whether the value stands behind the first such name from there on, and the quote comes where it ends."""
+        """Return whether the value follows the first occurrence of the field ``name`` in ``body[start:]``."""
         at = body.find(name, start) + len(name)
         end = at + self._length
         return body.startswith(self._beginning, at) and body.startswith(self._ending, end) and body[end - 1] != _PADDING
 
 
 def text_of(encoded: object) -> str:
-    """The text of a key or a value in an answer. Raises ValueError."""
+    """Decode a base64 key or value, or raise ValueError."""
     if not isinstance(encoded, str):
         raise ValueError("no base64")
     return b64decode(encoded, validate=True).decode("utf-8", "replace")

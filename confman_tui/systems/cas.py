@@ -30,7 +30,7 @@ class Swaps(Protocol):
     """A `System` with compare-and-swap."""
 
     def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
-        """Writes the value only if the key's last change has this revision."""
+        """Build a request that writes the value only if the key's last change has this revision."""
 
     def swap_result(self, body: bytes) -> Swap:
         """Parse the response to `swap`, whatever its status. Raises one of `MALFORMED` for an error."""
@@ -47,4 +47,4 @@ class LimitsValues(Protocol):
     """A system whose `Facts.largest_value` is only the default of a server setting."""
 
     def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
-        """A put or compare-and-swap of this value that has no effect, because it expects `FUTURE_REVISION`."""
+        """Build a put or compare-and-swap that tests the size limit, with no effect: it expects `FUTURE_REVISION`."""

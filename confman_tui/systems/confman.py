@@ -37,9 +37,7 @@ _READING: Final = {"Accept": "application/json", "Accept-Encoding": "identity"}
 _WRITING: Final = {"Content-Type": "application/json"}
 _NONE: Final[dict[str, str]] = {}
 _CONTROLS: Final = bytes(range(32))
-"""Characters that JSON must escape."""
 _PLUS: Final = b"\\u002B"
-"""How Confman (.NET) writes a + in JSON."""
 _MAX_TERM: Final = 2**63 - 1
 """Terms are signed 64-bit integers."""
 _MOST_PROBLEM_BYTES: Final = 64 * 1024
@@ -103,7 +101,6 @@ class Confman:
     )
 
     def status(self, code: int, body: bytes) -> Status:
-        """See `System`."""
         foreign = StatusError(described(code, body), foreign=True)
         if code not in (200, 503):
             raise foreign
@@ -126,22 +123,19 @@ class Confman:
         return Status(role == "leader", code == 200, term, leader)
 
     def status_reader(self) -> StatusReader:
-        """See `System`: each answer says everything."""
         return self
 
     def headers(self, secret: str) -> dict[str, str]:
-        """See `System`."""
         return {"X-Api-Key": secret, **_READING} if secret else dict(_READING)
 
     def login(self, account: Account) -> Request | None:
-        """None: an API key needs no login."""
+        """Return None: an API key needs no login."""
 
     def token(self, body: bytes) -> str:
-        """Raises ValueError: see `login`."""
         raise ValueError("Confman has no tokens")
 
     def outcome(self, code: int, body: bytes | None) -> Outcome:
-        """See `System`. Errors are problems (RFC 9457), except those of routing and of keys, which are empty."""
+        """Classify a response. Errors are RFC 9457 problems, except routing and API key errors, which are empty."""
         known = _OF_STATUS.get(code)
         if known is not None:
             return known
@@ -157,47 +151,42 @@ class Confman:
         return Outcome(Meaning.FOREIGN, False, title)
 
     def encoded(self, value: bytes) -> bytes:
-        """See `System`."""
         if len(value.translate(None, _CONTROLS)) != len(value):
             return json.dumps(value.decode("utf-8", "replace"))[1:-1].encode()
         return value.replace(b"\\", b"\\\\").replace(b'"', b'\\"')
 
     def writer(self, namespace: str, beginning: str) -> Writer:
-        """See `System`."""
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
-        """None: there are no transactions."""
+        """Return None: Confman has no transactions."""
 
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
     ) -> _Read:
-        """See `System`."""
         return _Read(namespace, key, known, compared)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
-        """See `System`."""
         told = {"description": description, "owner": owner}
         body = json.dumps({name: text for name, text in told.items() if text is not None}, separators=(",", ":"))
         return Request("PUT", namespace_path(namespace), body.encode(), _WRITING)
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        """See `System`. Entries that were written into a namespace that does not exist stay when it is deleted."""
+        """Build a delete request. Keys written into a namespace that does not exist survive its deletion."""
         return Request("DELETE", namespace_path(namespace) if key is None else entry_path(namespace, key))
 
     def is_deleted(self, body: bytes) -> bool:
-        """False: Confman confirms a `delete` with 204, so a 200 comes from something else."""
+        """Return False: Confman confirms a `delete` with 204, so a 200 comes from something else."""
         return False
 
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
-        """See `System`. Values of 64 KB and more are not listed."""
+        """List a namespace's entries. Confman omits values of 64 KB and more."""
         return _List(
             f"{namespace_path(namespace)}/config",
             lambda item: Entry(namespace, _text(item, "key"), _text(item, "value")),
         )
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
-        """See `System`."""
         return _List(
             "/api/v1/namespaces",
             lambda item: Namespace(
@@ -206,22 +195,19 @@ class Confman:
         )
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
-        """See `System`."""
         return _Count(beginning, without)
 
 
 def namespace_path(namespace: str) -> str:
-    """The path of a namespace, with all special characters escaped."""
     return f"/api/v1/namespaces/{quote(namespace, safe='')}"
 
 
 def entry_path(namespace: str, key: str) -> str:
-    """The path of an entry."""
     return f"{namespace_path(namespace)}/config/{quote(key, safe='')}"
 
 
 class _Writer:
-    """An answer to a write begins with the entry's namespace and key, in a form that is known before."""
+    """Builds writes, and checks that a response starts with the expected namespace and key."""
 
     method = "PUT"
     headers: Mapping[str, str] = _WRITING
@@ -245,9 +231,7 @@ class _Writer:
 
 
 class _Read:
-    """The cheap way to check an answer comes first, since this is done for each request: Confman's answers begin with
-    namespace, key and value in one form, and comparing bytes costs some 0.2 µs. An answer that begins otherwise (the
-    order of the fields, blanks and escapes are the server's to choose) is parsed."""
+    """Reads one key. A response is checked by its expected first bytes (0.2 µs), and parsed only if they differ."""
 
     __slots__ = ("_head", "_key", "_known", "_namespace", "_quote_at", "request")
 
@@ -286,8 +270,6 @@ class _Read:
 
 
 class _List(Generic[_T]):
-    """A list whose items are converted as they come."""
-
     def __init__(self, path: str, make: Callable[[Any], _T]) -> None:
         self.request: Request | None = Request("GET", path)
         self._make = make
@@ -335,7 +317,6 @@ class _Count:
 
 
 def _text(item: Any, name: str) -> str:
-    """A text field of an item; KeyError or TypeError if it is missing or not text."""
     text = item[name]
     if not isinstance(text, str):
         raise TypeError(name)
@@ -343,18 +324,15 @@ def _text(item: Any, name: str) -> str:
 
 
 def _text_or_none(item: Any, name: str) -> str | None:
-    """As `_text`, None when it is missing or null."""
     return None if item.get(name) is None else _text(item, name)
 
 
 def _head(namespace: str, key: str) -> bytes:
-    """How Confman's answer for an entry begins."""
     name = json.dumps({"namespace": namespace, "key": key}, ensure_ascii=False, separators=(",", ":"))
     return name[:-1].encode("utf-8", "surrogatepass") + b","
 
 
 def _entry(body: bytes | None, namespace: str, key: str) -> dict[str, Any] | None:
-    """The entry of this name that a body holds as JSON; None when it holds something else."""
     try:
         entry = json.loads(body or b"")
     except (ValueError, RecursionError):
@@ -371,7 +349,7 @@ def _entry(body: bytes | None, namespace: str, key: str) -> dict[str, Any] | Non
 
 
 def _title(body: bytes | None) -> str:
-    """The title of a problem; empty when the body holds none."""
+    """Return the title of an RFC 9457 problem; empty if the body is none."""
     if not body or len(body) > _MOST_PROBLEM_BYTES or not body.lstrip().startswith(b"{"):
         return ""
     try:

@@ -17,7 +17,7 @@ COMMITS: Final = "entries_commit_count_total"
 DELETED: Final = "entries_deleted_bytes"
 
 RESPONSES: Final = "response_time_milliseconds"
-"""How long other nodes took to answer, by node and message:"""
+"""Other nodes' response times, labelled by `PEER` and `MESSAGE`."""
 PEER: Final = "dotnext_raft_client_address"
 MESSAGE: Final = "dotnext_raft_client_message"
 APPEND: Final = "AppendEntries"

@@ -1,7 +1,7 @@
 """Consul 1.7 and newer: its key-value store.
 
-A value travels as the body of a PUT and comes back as base64 in JSON. Errors are plain text; most have the status 500,
-so that the text tells the meaning. An entry or a list that does not exist is an empty 404.
+Values are sent raw and come back as base64 in JSON. Errors are plain text, mostly with status 500, so the text tells
+their meaning. A missing key or list is an empty 404.
 """
 
 from __future__ import annotations
@@ -46,7 +46,6 @@ _T = TypeVar("_T")
 _NONE: Final[dict[str, str]] = {}
 _CONSISTENT: Final = "consistent"
 _ASKED: Final = {"": "?consistent", _CONSISTENT: "?consistent", "default": "", "stale": "?stale"}
-"""By consistency, what stands behind a key."""
 _VALUE: Final = b'"Value":"'
 _TRUE: Final = b"true"
 _LEADER: Final = Request("GET", "/v1/status/leader")
@@ -55,9 +54,9 @@ _SERVER_ID: Final = re.compile(r" ID:(\S+)")
 _STATUS_NEEDS: Final = "it needs a token with agent:read (--api-key or CONFMAN_BENCH_API_KEY)"
 _AGENT_RETRIES: Final = 4
 _REMEMBERED_POLLS: Final = 40
-"""After so many polls without a change, term and vote are asked for again."""
+"""Term and voting status are re-read after this many polls without a change."""
 _EARLY_POLLS: Final = (1, 3, 7, 15)
-"""And after these: a server that returned learns only from its leader's log that it has lost its vote."""
+"""They are also re-read at these polls: a restarted server learns only later that it has lost its vote."""
 
 _OF_STATUS: Final = {
     200: Outcome(Meaning.DONE, False),
@@ -84,12 +83,11 @@ _OF_TEXT: Final = (
     ("leadership lost while committing log", Meaning.NOT_REPLICATED, False),
     ("rpc error making call", Meaning.NOT_REPLICATED, False),
 )
-"""What an error contains, what that means, and whether a write was certainly not done."""
+"""Rows of: part of an error's text, its meaning, and whether a write was certainly not applied."""
 
 
 class Consul:
-    """Implements `confman_tui.systems.interface.System`. The entry ``key`` of a namespace has the key
-    ``namespace/key``."""
+    """The `System` for Consul. A namespace is the key prefix ``namespace/``."""
 
     facts = Facts(
         name="consul",
@@ -149,8 +147,10 @@ class Consul:
     )
 
     def status(self, code: int, body: bytes) -> Status:
-        """See `System`. Servers name the leader by the address at which they talk to each other. One without a vote
-        is a learner: a read replica for good, a server that returned for 10 to 25 s."""
+        """Parse ``/v1/agent/self``, which names the leader by its Raft address.
+
+        A non-voter counts as a learner: a read replica always, a restarted server for 10 to 25 s.
+        """
         try:
             answer = json.loads(body)
             if "Server" in answer["Config"] and not answer["Config"]["Server"]:
@@ -190,7 +190,7 @@ class Consul:
         )
 
     def members(self, body: bytes) -> MemberList:
-        """See `ListsMembers`. Consul has no cluster ID, and servers don't advertise their HTTP address."""
+        """Parse the Raft configuration. Consul has no cluster ID, and servers don't advertise HTTP addresses."""
         return MemberList(
             tuple(
                 Member(line(server["ID"]), line(server["Node"]), line(server["Address"]), server["Voter"] is True)
@@ -199,23 +199,19 @@ class Consul:
         )
 
     def status_reader(self) -> _Roles:
-        """See `System`."""
         return _Roles(self)
 
     def headers(self, secret: str) -> dict[str, str]:
-        """See `System`."""
         common = {"Accept": "application/json", "Accept-Encoding": "identity"}
         return {**common, "X-Consul-Token": secret} if secret else common
 
     def login(self, account: Account) -> Request | None:
-        """None: a token needs no login."""
+        """Return None: a token needs no login."""
 
     def token(self, body: bytes) -> str:
-        """Raises ValueError: see `login`."""
         raise ValueError("Consul has no logins")
 
     def outcome(self, code: int, body: bytes | None) -> Outcome:
-        """See `System`."""
         text = line((body or b"")[:200].decode("utf-8", "replace"), 100)
         if code == 404 and not text:
             return Outcome(Meaning.MISSING, False)
@@ -231,15 +227,12 @@ class Consul:
         return Outcome(Meaning.FOREIGN, False, text)
 
     def encoded(self, value: bytes) -> bytes:
-        """See `System`: the value itself."""
         return value
 
     def writer(self, namespace: str, beginning: str) -> Writer:
-        """See `System`."""
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
-        """See `System`."""
         sets = [
             {
                 "KV": {
@@ -255,18 +248,16 @@ class Consul:
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
     ) -> _Read:
-        """See `System`."""
         return _Read(f"{namespace}/{key}", known, compared, consistency)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
-        """None: a namespace is only the beginning of keys."""
+        """Return None: a namespace is only a key prefix."""
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        """See `System`."""
         return Request("DELETE", _path(f"{namespace}/") + "?recurse" if key is None else _path(f"{namespace}/{key}"))
 
     def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
-        """See `Swaps`. Unlike ``?cas=``, a transaction returns the new index."""
+        """Build a compare-and-swap as a transaction, which returns the new index, unlike ``?cas=``."""
         swap = {
             "Verb": "cas",
             "Key": f"{namespace}/{key}",
@@ -276,29 +267,26 @@ class Consul:
         return Request("PUT", "/v1/txn", json.dumps([{"KV": swap}]).encode())
 
     def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
-        """See `LimitsValues`. The limit of a transaction applies to its body, in which the value is base64."""
+        """Build a write without effect. A transaction's limit applies to its body, in which the value is base64."""
         if cas:
             return self.swap(namespace, key, FUTURE_REVISION, value)
         return Request("PUT", f"{_path(f'{namespace}/{key}')}?cas={FUTURE_REVISION}", value.encode())
 
     def swap_result(self, body: bytes) -> Swap:
-        """See `Swaps`. A conflict is a 409, but so is a missing permission."""
+        """Parse a swap's response. The status is no help: a missing permission is a 409, like a conflict."""
         answer = json.loads(body)
         if answer["Errors"] and answer["Errors"][0]["What"].endswith("index is stale"):
             return Swap(False, None)
         return Swap(True, Versioned(int(answer["Results"][0]["KV"]["ModifyIndex"])))
 
     def versioned(self, body: bytes) -> Versioned:
-        """See `Swaps`."""
         (entry,) = json.loads(body)
         return Versioned(int(entry["ModifyIndex"]), text_of(entry["Value"] or ""))
 
     def is_deleted(self, body: bytes) -> bool:
-        """Whether the body of a 200 confirms a `delete`."""
         return body.strip() == _TRUE
 
     def entries(self, namespace: str, *, values: bool = True, consistency: str = _CONSISTENT) -> Listing[Entry]:
-        """See `System`."""
         before = f"{namespace}/"
 
         def entry(item: Any) -> Entry:
@@ -310,38 +298,32 @@ class Consul:
         return _List(before, "recurse" if values else "keys", entry, consistency)
 
     def local_entries(self, namespace: str) -> Listing[Entry]:
-        """See `ForwardsReads`."""
         return self.entries(namespace, consistency="stale")
 
     def local_read(self, namespace: str, key: str) -> _Read:
-        """See `ForwardsReads`."""
         return self.read(namespace, key, consistency="stale")
 
     def progress(self, body: bytes) -> Vitals:
-        """See `ForwardsReads`."""
         return consul_health.vitals_of("", json.loads(body)["Stats"].get("raft", {}))
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
-        """See `System`."""
         names = {f"{name}/": Namespace(name) for name in among}
         beginning = commonprefix(list(among))  # noqa: RUF071 (a key's beginning is no folder)
         return _List(beginning, "keys&separator=/", names.get)
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
-        """See `System`. Consul can't count: it lists the keys."""
+        """Count keys by listing them, since Consul has no count."""
         left_out = tuple(f"{name}/" for name in without)
         return _List(beginning, "keys", lambda key: int(not key.startswith(left_out)))
 
 
 def _limit(agent: Mapping[str, Any]) -> int | None:
-    """The connection limit in an agent's description of itself."""
     config = agent.get("DebugConfig")
     limit = config.get("HTTPMaxConnsPerClient") if isinstance(config, dict) else None
     return max(0, limit) if isinstance(limit, int) else None
 
 
 def _host(address: str) -> str:
-    """As it stands before a port."""
     return f"[{address}]" if ":" in address else address
 
 
@@ -350,11 +332,10 @@ def _path(key: str) -> str:
 
 
 class _Roles:
-    """Follows a server's role: who leads by ``/v1/status/leader``, whether it has a vote by ``/v1/operator/raft``.
+    """Polls a server's role with small requests: ``/v1/status/leader`` and ``/v1/operator/raft``.
 
-    Neither tells the term or which server answers. For those the agent's description of itself is needed, of 8 KB:
-    it is read now and then, after a change, and for as long as the server has no vote. It also stands in for the
-    list of servers where the token may not read that.
+    Only ``/v1/agent/self`` (8 KB) has the term and the server's identity. It is read now and then, after a change,
+    while the server has no vote, and if the token may not list the servers.
     """
 
     def __init__(self, consul: Consul) -> None:
@@ -362,7 +343,6 @@ class _Roles:
         self.status_request = consul.status_request
         self._known: Status | None = None
         self._polls = 0
-        """Since the last change."""
         self._may_list = True
         self._errors = 0
 
@@ -399,7 +379,7 @@ class _Roles:
         return known
 
     def _of_client_agent(self, known: Status, code: int, body: bytes) -> Status | None:
-        """The agent gets the leader from one server. If that is down it fails, and uses another next time."""
+        """Return a client agent's status, retrying errors: the agent tries another server each time."""
         self.status_request = _LEADER
         if code != 200 and self._errors < _AGENT_RETRIES:
             self._errors += 1
@@ -410,8 +390,6 @@ class _Roles:
 
 
 class _Writer:
-    """An answer to a write is ``true``."""
-
     method = "PUT"
     headers: Mapping[str, str] = _NONE
 
@@ -426,7 +404,7 @@ class _Writer:
 
 
 class _Read:
-    """The cheap way to check an answer comes first: the key and the value are looked for as bytes."""
+    """Reads one key. A response is first searched for the key and value as bytes, which is cheaper than parsing."""
 
     __slots__ = ("_encoded", "_head", "_key", "_known", "request")
 
@@ -458,12 +436,11 @@ class _Read:
 
 
 class _List(Generic[_T]):
-    """All keys with a beginning, in one answer. By default the leader first makes sure that it leads."""
+    """Lists all keys with a prefix in one request, skipping the items for which ``make`` returns None."""
 
     def __init__(
         self, beginning: str, how: str, make: Callable[[Any], _T | None], consistency: str = _CONSISTENT
     ) -> None:
-        """``make`` returns None for what does not count."""
         self.request: Request | None = Request("GET", f"{_path(beginning)}?{how}&{consistency}")
         self._make = make
         self._parser = ListParser()

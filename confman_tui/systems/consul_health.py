@@ -24,18 +24,17 @@ LIMITS: Final = HealthLimits(
 
 
 def vitals_of(version: str, raft: Mapping[str, Any]) -> Vitals:
-    """Read ``Stats.raft`` of ``/v1/agent/self``."""
     return Vitals(version, unsigned(raft.get("commit_index")), unsigned(raft.get("applied_index")))
 
 
 def failed_servers(autopilot_health: bytes) -> tuple[str, ...]:
-    """The IDs of the servers that are not alive according to gossip. Raises ValueError, KeyError or TypeError."""
+    """Return the IDs of the servers that gossip reports as not alive. Raises ValueError, KeyError or TypeError."""
     servers = json.loads(autopilot_health)["Servers"]
     return tuple(line(server["ID"]) for server in servers if server["SerfStatus"] != "alive")
 
 
 def _servers_in_status(body: bytes) -> MemberList:
-    """``/v1/agent/self`` has no node names, so the servers are called by their addresses."""
+    """Read the servers from ``/v1/agent/self``, named by address because it has no node names."""
     servers = _SERVER.findall(json.loads(body)["Stats"]["raft"]["latest_configuration"])
     return MemberList(tuple(Member(line(id_), line(at), line(at), vote == "Voter") for vote, id_, at in servers))
 

@@ -44,20 +44,19 @@ _T = TypeVar("_T")
 
 _JSON: Final = {"Content-Type": "application/json"}
 _FROM_LEADER: Final = {**_JSON, "Grpc-Metadata-Hasleader": "true"}
-"""A node that knows no leader then says so at once, instead of after 7 s. Serializable reads and the status are refused
-with it."""
+"""With these, a leaderless node fails at once instead of after 7 s. Not for serializable reads or the status."""
 _LINEARIZABLE: Final = "linearizable"
 _SERIALIZABLE: Final = "serializable"
 _MOST_ERROR_BYTES: Final = 64 * 1024
 _PAGE: Final = 500
-"""Entries in one answer of a list: a node makes each answer in its memory."""
+"""Limited because a node builds each page in memory."""
 _KEYS_PAGE: Final = 10_000
-"""The same without values. A node walks the whole range for each page, so pages must be few."""
+"""A node walks the whole range for each page, so pages must be few."""
 _STATUS_DENIED: Final = "permission denied; it needs a --user, and in some etcd versions one with the root role"
 _SIZE_ADVICE: Final = "use smaller values, or raise etcd's --max-request-bytes"
 _HEADER: Final = b'{"header":{'
 _NULL: Final = "AA=="
-"""The byte 0: the first key of all, and as the end of a range the end of all."""
+"""The byte 0, which as a range's start and end selects all keys."""
 _LIST: Final = re.compile(rb'"kvs"\s*:\s*(?=\[)')
 _VALUE: Final = b'"value":"'
 
@@ -82,14 +81,13 @@ _OF_MESSAGE: Final = (
     ("CommonName of client", Meaning.FORBIDDEN, True),
     ("larger than max", Meaning.REJECTED, True),
 )
-"""What an error's message contains, what that means, and whether a write was certainly not done."""
+"""Rows of: part of an error's message, its meaning, and whether a write was certainly not applied."""
 _WRONG_REQUEST: Final = (3, 5, 11, 12)
-"""gRPC's codes for an invalid argument, a path that is missing, a value out of range, a method that is not known."""
+"""gRPC's InvalidArgument, NotFound, OutOfRange and Unimplemented."""
 
 
 class Etcd:
-    """Implements `confman_tui.systems.interface.System`. The entry ``key`` of a namespace has the key
-    ``namespace/key``."""
+    """The `System` for etcd. A namespace is the key prefix ``namespace/``."""
 
     facts = Facts(
         name="etcd",
@@ -144,7 +142,6 @@ class Etcd:
     )
 
     def status(self, code: int, body: bytes) -> Status:
-        """See `System`. A node leads if it names itself."""
         answer = _parsed(body)
         outcome = self.outcome(code, body)
         if outcome.meaning in UNKNOWN_CLIENT:
@@ -172,7 +169,7 @@ class Etcd:
         )
 
     def members(self, body: bytes) -> MemberList:
-        """See `ListsMembers`. A member has no name and no client URL until it has started."""
+        """Parse the member list. A member has no name and no client URL until it has started."""
         answer = _parsed(body)
         if answer["members"] and not any("ID" in member for member in answer["members"]):
             raise ValueError("a gRPC proxy lists itself instead of the members")
@@ -189,29 +186,25 @@ class Etcd:
         return MemberList(members, _hex(answer["header"]["cluster_id"]))
 
     def status_reader(self) -> StatusReader:
-        """See `System`: each answer says everything."""
         return self
 
     def headers(self, secret: str) -> dict[str, str]:
-        """See `System`."""
         common = {"Accept": "application/json", "Accept-Encoding": "identity"}
         return {**common, "Authorization": secret} if secret else common
 
     def login(self, account: Account) -> Request | None:
-        """See `System`. A login is a write, and takes the leader 80 ms. Its token is valid on all nodes; each counts
-        for itself how long it was not used."""
+        """Build a login: a Raft write of 80 ms. The token is valid on all nodes, but each expires it separately."""
         body = json.dumps({"name": account.user, "password": account.password}).encode()
         return Request("POST", "/v3/auth/authenticate", body, _JSON)
 
     def token(self, body: bytes) -> str:
-        """See `System`."""
         token = _parsed(body).get("token")
         if not isinstance(token, str) or not token or line(token, 4096) != token:
             raise ValueError("no token")
         return token
 
     def outcome(self, code: int, body: bytes | None) -> Outcome:
-        """See `System`. Its message tells the meaning, since the same status can mean "not done" or "unknown"."""
+        """Classify a response by its message, since one status can mean "not applied" or "unknown"."""
         if code == 200:
             return _DONE
         answer = _parsed(body)
@@ -226,34 +219,29 @@ class Etcd:
         return Outcome(Meaning.BUSY if text and "code" in answer else Meaning.FOREIGN, False, text)
 
     def encoded(self, value: bytes) -> bytes:
-        """See `System`."""
         return b2a_base64(value, newline=False)
 
     def writer(self, namespace: str, beginning: str) -> Writer:
-        """See `System`."""
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
-        """See `System`."""
         puts = [{"key": _key(f"{one.namespace}/{one.key}"), "value": _key(one.value)} for one in entries]
         return _request("/v3/kv/txn", {"success": [{"request_put": put} for put in puts]})
 
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
     ) -> _Read:
-        """See `System`."""
         return _Read(namespace, key, known, compared, consistency == _SERIALIZABLE)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
-        """None: a namespace is only the beginning of keys."""
+        """Return None: a namespace is only a key prefix."""
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        """See `System`."""
         which = _range(f"{namespace}/") if key is None else {"key": _key(f"{namespace}/{key}")}
         return _request("/v3/kv/deleterange", which)
 
     def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
-        """See `Swaps`: the transaction that Kubernetes sends, which reads the key if the comparison fails."""
+        """Build the transaction that Kubernetes sends, which reads the key if the comparison fails."""
         name = {"key": _key(f"{namespace}/{key}")}
         transaction = {
             "compare": [{**name, "target": "MOD", "mod_revision": str(revision)}],
@@ -263,7 +251,6 @@ class Etcd:
         return _request("/v3/kv/txn", transaction)
 
     def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
-        """See `LimitsValues`. The limit is the same for all requests."""
         return self.swap(namespace, key, FUTURE_REVISION, value)
 
     def swap_result(self, body: bytes) -> Swap:
@@ -274,32 +261,26 @@ class Etcd:
         return Swap(False, _versioned(answer["responses"][0]["response_range"]))
 
     def versioned(self, body: bytes) -> Versioned:
-        """See `Swaps`."""
         return _versioned(json.loads(body))
 
     def is_deleted(self, body: bytes) -> bool:
-        """Whether the body of a 200 confirms a `delete`."""
         return isinstance(_parsed(body).get("header"), dict)
 
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
-        """See `System`."""
         return _Entries(namespace, values)
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
-        """See `System`."""
         return _Counted(
             [f"{name}/" for name in among],
             lambda counts: [Namespace(name) for name, held in zip(among, counts, strict=True) if held],
         )
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
-        """See `System`."""
         others = [f"{name}/" for name in without if name.startswith(beginning)]
         return _Counted((beginning, *others), lambda counts: [counts[0] - sum(counts[1:])])
 
 
 def _key(text: str) -> str:
-    """A key or a value as it stands in a body."""
     return b64encode(text.encode("utf-8", "surrogatepass")).decode()
 
 
@@ -309,7 +290,6 @@ def _versioned(range_response: Mapping[str, Any]) -> Versioned:
 
 
 def _range(beginning: str) -> dict[str, str]:
-    """All keys that begin so."""
     if not beginning:
         return {"key": _NULL, "range_end": _NULL}
     return {"key": _key(beginning), "range_end": _key(beginning[:-1] + chr(ord(beginning[-1]) + 1))}
@@ -320,8 +300,6 @@ def _request(path: str, body: Mapping[str, object]) -> Request:
 
 
 class _Writer:
-    """An answer to a write has only etcd's header, and no entry."""
-
     method = "POST"
     headers: Mapping[str, str] = _FROM_LEADER
 
@@ -344,7 +322,7 @@ class _Writer:
 
 
 class _Read:
-    """The cheap way to check an answer comes first: the key and the beginning of the value are looked for as bytes."""
+    """Reads one key. A response is first searched for the key and value as bytes, which is cheaper than parsing."""
 
     __slots__ = ("_encoded", "_head", "_key", "_known", "request")
 
@@ -379,8 +357,6 @@ class _Read:
 
 
 class _Entries:
-    """Lists a namespace in pages."""
-
     def __init__(self, namespace: str, values: bool) -> None:
         self._namespace = namespace
         self._asked = {**_range(f"{namespace}/"), "limit": _PAGE if values else _KEYS_PAGE, "keys_only": not values}
@@ -390,7 +366,6 @@ class _Entries:
     def _turn(self) -> None:
         self.request = _request("/v3/kv/range", self._asked)
         self._before = b""
-        """What came before the list."""
         self._parser: ListParser | None = None
         self._found = 0
 
@@ -427,10 +402,9 @@ class _Entries:
 
 
 class _Counted(Generic[_T]):
-    """Has keys counted by their beginnings, in one transaction."""
+    """Counts the keys under several prefixes in one transaction, and passes the counts to ``make``."""
 
     def __init__(self, beginnings: Sequence[str], make: Callable[[Sequence[int]], Sequence[_T]]) -> None:
-        """``make`` gets a number for each beginning."""
         self._beginnings = len(beginnings)
         self._make = make
         body = {"success": [{"request_range": {**_range(one), "count_only": True}} for one in beginnings]}
@@ -452,7 +426,6 @@ class _Counted(Generic[_T]):
 
 
 def _parsed(body: bytes | None) -> dict[str, Any]:
-    """An answer's fields; none if it is no JSON object."""
     try:
         answer = json.loads(body or b"")
     except (ValueError, RecursionError):
@@ -461,14 +434,13 @@ def _parsed(body: bytes | None) -> dict[str, Any]:
 
 
 def _message(answer: dict[str, Any]) -> str:
-    """The message of an error. Version 3.4 calls it ``error``, too; a streaming call nests it there."""
+    """Return an error's message, which version 3.4 calls ``error`` and a streaming call nests there."""
     if isinstance(answer.get("error"), dict):
         answer = answer["error"]
     return line(answer.get("message") or answer.get("error"), 100).removeprefix("etcdserver: ")
 
 
 def _hex(number: object) -> str:
-    """An ID as etcdctl prints it."""
     if not _is_number(str(number)):
         raise ValueError("an ID is not a number")
     return f"{int(str(number)):x}"

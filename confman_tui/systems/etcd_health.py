@@ -30,8 +30,7 @@ _MAX_ERRORS: Final = 64
 
 
 def vitals_of(status: Mapping[str, Any]) -> Vitals:
-    """Read a status response. Its ``errors`` list the alarms of all members; asking for them directly would append an
-    entry to the Raft log."""
+    """Read a status response, whose ``errors`` list all members' alarms without appending to the Raft log."""
     errors = status.get("errors")
     matches = [_ALARM.search(line(text, 100)) for text in errors[:_MAX_ERRORS]] if isinstance(errors, list) else []
     return Vitals(
@@ -47,8 +46,11 @@ def vitals_of(status: Mapping[str, Any]) -> Vitals:
 
 
 def _read_served(code: int, body: bytes) -> bool | None:
-    """etcd checks permissions after it has confirmed the read with a quorum, so a refusal is a success too. Its own
-    ``/health`` relies on that, but on 3.4 appends an entry to the log."""
+    """Return whether a quorum confirmed the read; None if unclear.
+
+    A refusal counts, since etcd checks permissions afterwards. ``/health`` does the same, but on 3.4 appends to the
+    log.
+    """
     if (code == 200 and b'"header"' in body) or b"user name is empty" in body or b"permission denied" in body:
         return True
     return False if code >= 500 and b"leader changed" not in body else None

@@ -10,8 +10,6 @@ from typing import Final, NamedTuple
 
 
 class Method(NamedTuple):
-    """One gRPC method."""
-
     name: str
     messages: str
     """The names of its messages, without ``Request`` and ``Response``."""
@@ -40,7 +38,7 @@ METHODS: Final = {
 }
 
 METADATA: Final = {"authorization": "token", "grpc-metadata-hasleader": "hasleader"}
-"""The gRPC metadata that the gateway's headers stand for."""
+"""The gRPC metadata key for each of the gateway's headers."""
 
 ENUMS: Final = {
     "SortOrder": ("NONE", "ASCEND", "DESCEND"),
@@ -52,7 +50,6 @@ ENUMS: Final = {
     "AlarmAction": ("GET",),
     "AlarmType": ("NONE", "NOSPACE", "CORRUPT"),
 }
-"""Names by number."""
 
 MESSAGES: Final = {
     "Header": "1 cluster_id uint64, 2 member_id uint64, 3 revision int64, 4 raft_term uint64",

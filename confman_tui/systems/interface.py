@@ -1,7 +1,7 @@
-"""What one Raft system has of its own, as seen by a client: how it is asked, and what its answers mean.
+"""The interface of a Raft system as a client sees it: how requests are built, and what responses mean.
 
-No I/O: two HTTP stacks send these requests, httpx in `cluster` and geventhttpclient in `load`. Entries stand in
-namespaces; a system without namespaces puts their names in front of its keys.
+Implementations do no I/O; `clients` and `load` send the requests. Keys live in namespaces, which are key prefixes on a
+system that has none.
 """
 
 from __future__ import annotations
@@ -20,49 +20,43 @@ HTTP, GRPC = "http", "grpc"
 """The protocols. Requests are always written as HTTP; `confman_tui.clients.grpc` translates those of etcd."""
 
 BATCH_ENTRIES, BATCH_BYTES = 64, 256 * 1024
-"""What every system with transactions takes in one."""
+"""The largest batch that every system with transactions accepts."""
 
 
 class Meaning(StrEnum):
-    """What an answer means."""
+    """What a response means."""
 
     DONE = "done"
-    """It was carried out, if the answer's body is what was asked for (`Read.is_in`, `Writer.is_done`)."""
+    """Success, provided that the body confirms it (`Read.is_in`, `Writer.is_done`)."""
     MISSING = "missing"
-    """There is no such entry or namespace."""
     CONFLICT = "conflict"
     """A compare-and-swap found another revision."""
     ELSEWHERE = "elsewhere"
-    """Another node takes this request: the one that ``Location`` names."""
+    """A redirect to the node in ``Location``."""
     NO_LEADER = "no_leader"
-    """The node knows no leader: ask again later."""
     NOT_REPLICATED = "not_replicated"
-    """The cluster did not confirm it in time."""
+    """The cluster did not confirm the write in time."""
     BUSY = "busy"
-    """The node has too much to do: ask again later."""
+    """The node is overloaded: retry later."""
     FULL = "full"
-    """The cluster's space is used up, until somebody frees it."""
     LOGIN = "login"
     """API key or token: missing, wrong or expired. With a user, log in again and repeat the request."""
     FORBIDDEN = "forbidden"
-    """This API key or user may not do that."""
     REJECTED = "rejected"
-    """The system refuses this request, or fails on it."""
     FOREIGN = "foreign"
-    """Nothing that this system answers."""
+    """The response does not come from this system."""
 
 
 UNKNOWN_CLIENT = (Meaning.LOGIN, Meaning.FORBIDDEN)
-"""What a request without a key or token is answered with: behind a client certificate, it is the latter."""
+"""How a request without credentials is refused: with a client certificate, as forbidden."""
 
 
 class Outcome(NamedTuple):
-    """The outcome of a request according to its answer."""
+    """The outcome of a request according to its response."""
 
     meaning: Meaning
     not_done: bool
-    """Whether a write was certainly not carried out, and never will be. Where this is False and the meaning is not
-    `Meaning.DONE`, its fate is unknown."""
+    """True if a write was certainly not applied and never will be. Otherwise a failed write is indeterminate."""
     text: str = ""
     """The server's reason: a short line of printable ASCII, or empty."""
 
@@ -89,7 +83,7 @@ class Namespace:
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """One entry."""
+    """A key with its namespace and value."""
 
     namespace: str
     key: str
@@ -103,30 +97,29 @@ class Account:
     user: str
     password: str = field(repr=False)
     token: str = field(default="", repr=False)
-    """Of an earlier login, to begin with."""
+    """The token of an earlier login, if any."""
 
     @classmethod
     def of(cls, user: str | None, password: str | None) -> Account | None:
-        """The account of this user; None without one."""
         return cls(user, password) if user and password else None
 
 
 @dataclass(frozen=True, slots=True)
 class Access:
-    """How a cluster is asked, besides its addresses and the API key. Can be sent to other processes."""
+    """How to talk to a cluster, apart from its addresses and API key. Can be sent to other processes."""
 
     system: str = "confman"
-    """What the nodes are: a reference of `confman_tui.systems.registry`."""
+    """The system's reference in `confman_tui.systems.registry`."""
     account: Account | None = None
-    """Gets tokens, where the system has them."""
+    """The user to log in as, on systems with tokens."""
     consistency: str = ""
-    """What reads ask for: one of `Facts.consistencies`; empty: the system's default."""
+    """The read consistency: one of `Facts.consistencies`, or empty for the system's default."""
     protocol: str = HTTP
 
 
 @dataclass(frozen=True, slots=True)
 class Status:
-    """What a node says of itself and of its leader."""
+    """A node's Raft status, as the node reports it."""
 
     leads: bool
     ready: bool
@@ -137,7 +130,6 @@ class Status:
     member: str | None = None
     """The name under which others name this node as `leader`; None where they use its address."""
     version: str = ""
-    """Of the node's program; empty where it does not say."""
     identity: tuple[str, ...] = field(default=(), compare=False)
     """The cluster's ID or, without one, its members' IDs: nodes of one cluster share at least one. Empty: unknown."""
     learner: bool = False
@@ -153,35 +145,35 @@ class Status:
 
 
 class StatusError(ValueError):
-    """An answer is no status; the text continues a sentence that begins with the node's name."""
+    """A response is not a valid status. The message continues a sentence that begins with the node's name."""
 
     def __init__(self, text: str, *, foreign: bool) -> None:
         super().__init__(text)
         self.foreign = foreign
-        """Whether another program answered. Otherwise it is this system with impossible values."""
+        """True if another program responded; False if this system refused or sent impossible values."""
 
 
 class KnownValue(NamedTuple):
-    """A value that an entry must have. It is computed when it is needed, because there may be a million of them."""
+    """The value that a key must have, computed on demand because there may be a million keys."""
 
     size: int
     """In characters, which are printable ASCII without quotes and backslashes."""
     first: Callable[[int], str]
-    """Returns its first characters."""
+    """Returns the value's first n characters."""
 
 
 class Read(Protocol):
-    """Reads one entry, as often as needed."""
+    """A reusable request that reads one key, and the parser of its responses."""
 
     @property
     def request(self) -> Request:
-        """Method and headers are the same objects for all reads of the same consistency."""
+        """The request. All reads of one consistency share the same method and headers objects."""
 
     def is_in(self, body: bytes | None) -> bool:
-        """Whether the body of a 200 is this entry, with its known value where there is one."""
+        """Return whether the body of a 200 holds this key, with its known value if one was given."""
 
     def value(self, body: bytes) -> str | None:
-        """The value in the body of a 200; None: there is no such entry. Raises ValueError if it is something else."""
+        """Return the value in the body of a 200; None if the key is missing. Raise ValueError for any other body."""
 
 
 class Listing(Protocol[T_co]):
@@ -191,83 +183,79 @@ class Listing(Protocol[T_co]):
     """The next request; None: the list is complete."""
 
     def feed(self, data: bytes) -> Iterable[T_co]:
-        """The items that these bytes of a 200 complete. Raises ValueError, KeyError or TypeError if it is no list."""
+        """Return the items that these bytes of a 200 complete. Raises ValueError, KeyError or TypeError."""
 
     def end(self) -> Iterable[T_co]:
-        """The remaining items of this answer; sets the next request. Raises as `feed` does, also if it is cut short."""
+        """Return this response's remaining items and set the next request. Raises like `feed`, also if truncated."""
 
 
 class Writer(Protocol):
-    """Writes entries of one namespace whose keys have a common beginning."""
+    """Builds write requests for keys with a common prefix in one namespace."""
 
     method: str
     headers: Mapping[str, str]
 
     def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
-        """Path, body and proof of a write.
+        """Return a write's path, its body, and the ``proof`` bytes that `is_done` expects in the response.
 
-        Args:
-            rest: the rest of the key: letters, digits, hyphens.
-            value: as `System.encoded` returned it.
+        ``rest`` is the key after the prefix (letters, digits, hyphens); ``value`` comes from `System.encoded`.
         """
 
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
-        """Whether the body of a 200 confirms the write with this proof."""
+        """Return whether the body of a 200 confirms the write that `__call__` returned ``proof`` for."""
 
 
 @dataclass(frozen=True, slots=True)
 class Facts:
-    """What is fixed for a system."""
+    """A system's fixed properties: names, defaults, limits and capabilities."""
 
     name: str
-    """In options, settings and files: ``etcd``."""
+    """The name in options, settings and files, such as ``etcd``."""
     title: str
-    """In sentences."""
+    """The name in sentences."""
     ports: tuple[int, ...]
-    """On which the nodes of a cluster on one host listen by default."""
+    """The default ports of a cluster's nodes on one host."""
     largest_value: int
     """Bytes of the largest value."""
     any_node_writes: bool
-    """Whether followers take writes and pass them on; otherwise they name the leader."""
+    """Whether followers forward writes; otherwise they redirect to the leader."""
     request_timeout_s: float
-    """How long the load waits for an answer by default, in seconds: longer than nodes take to give up a write."""
+    """The load's default request timeout, longer than nodes take to give up a write."""
     takes_key: bool
-    """Whether requests carry an API key or a token that lasts; otherwise users log in, or nobody is asked."""
+    """Whether requests carry an API key or a long-lived token, rather than a login's token."""
     consistencies: tuple[str, ...]
-    """What a read can ask for, the default first. Empty: the nodes decide."""
+    """The read consistencies, the default first. Empty if there is no choice."""
     has_namespaces: bool
-    """Otherwise they are only beginnings of keys, and need not be created."""
+    """If False, namespaces are only key prefixes and need not be created."""
     ignores_case: bool
-    """Whether names of namespaces that differ in case mean the same one."""
     longest_election_timeout_s: float
-    """How long a follower waits for its leader at most, with the system's defaults, in seconds."""
+    """With the system's default configuration."""
     remarks: Mapping[int, str] = field(default_factory=dict)
-    """What limits a run's figures, by the least size of written values in bytes; 0: of every run."""
+    """Caveats on a run's results, by the minimum size of written values in bytes; 0: for every run."""
     compresses: bool = False
     """Whether `largest_value` counts after compression."""
     stale_reads: Mapping[str, str] = field(default_factory=dict, kw_only=True)
     """By consistency (empty if there is no choice): why reads may be stale, or empty if they are promised to be
     linearizable. For a consistency that is left out, the promise is reported as unknown."""
     after_cleaning: str = ""
-    """What stays when all entries were removed, in words."""
+    """Text that says what remains after all keys were deleted."""
     advice: Mapping[Meaning, str] = field(default_factory=dict)
-    """What the user can do about a refused request, to stand behind a colon."""
+    """What the user can do about a refused request, worded to follow a colon."""
     advice_by_reason: Mapping[str, str] = field(default_factory=dict)
     """Replaces `advice` where the server's reason contains the key."""
     connection_limit: int = 0
     """Connections that a node accepts from one address by default; 0: any number."""
     connection_limit_setting: str = ""
-    """The name of the server's setting for that."""
     protocols: Mapping[str, str] = field(default_factory=dict)
     """What each protocol is called in results, where there is a choice."""
 
     def remarks_on(self, written_bytes: int, protocol: str) -> tuple[str, ...]:
-        """The remarks on a run that wrote values of this size."""
+        """Return the notes to show with the results of a run that wrote values of this size over this protocol."""
         named = [protocol_remark(self.protocols[protocol])] if protocol in self.protocols else []
         return (*named, *(text for least, text in self.remarks.items() if written_bytes >= least))
 
     def explain(self, outcome: Outcome) -> str:
-        """The server's reason for a refusal, followed by the advice for it; empty if there is no advice."""
+        """Return the server's reason for a refusal and the advice for it; empty if there is no advice."""
         specific = (advice for part, advice in self.advice_by_reason.items() if part in outcome.text)
         advice = next(specific, self.advice.get(outcome.meaning, ""))
         return f"{outcome.text}; {advice}" if advice and outcome.text else advice
@@ -281,115 +269,107 @@ class Facts:
 
 
 class Series(NamedTuple):
-    """One of a node's metrics in Prometheus' text format."""
+    """Selects one metric from a node's Prometheus text."""
 
     name: str
-    """How its lines begin. What stands between a histogram's name and its ``_sum`` may differ."""
+    """The prefix of its lines; more may follow before a histogram's ``_sum``."""
     label: str = ""
-    """Only lines with this label, as it stands there: ``op="Put"``."""
+    """Selects only lines that contain this label, such as ``op="Put"``."""
     ms: float = 1.0
-    """Milliseconds in one of its units, if it has durations."""
+    """Milliseconds per unit, for durations."""
     largest: bool = False
-    """Whether the largest of its numbers counts, not their sum."""
+    """Whether to take the maximum of its lines instead of their sum."""
 
 
 @dataclass(frozen=True, slots=True)
 class Metrics:
-    """A node's own metrics."""
+    """Where a node serves its Prometheus metrics, and which series to read."""
 
     path: str
     """Empty if the system has none."""
     series: Mapping[str, Sequence[Series]]
     """By field of `confman_tui.clients.metrics.totals.NodeTotals`: what is summed there."""
     space: tuple[Series, Series] | None = None
-    """Bytes that the node may store, and those in use; None: there is no such limit."""
+    """The series of the quota and of the bytes in use; None if there is no quota."""
     health: HealthSeries = field(default_factory=HealthSeries)
 
 
 class StatusReader(Protocol):
-    """Follows one node's `Status` from poll to poll. It may remember earlier answers: it is replaced when a poll fails,
-    and when any node's term changes."""
+    """Reads one node's `Status` from poll to poll. It may cache, and is replaced on a failed poll or a new term."""
 
     status_request: Request
-    """What to ask next."""
 
     def status(self, code: int, body: bytes) -> Status | None:
-        """The status by the answer to that; None: the next request is needed too. Raises StatusError."""
+        """Parse the response to `status_request`; None if another request is needed. Raises StatusError."""
 
 
 class System(Protocol):
-    """One Raft system."""
+    """Builds the requests of one Raft system, and interprets its responses."""
 
     facts: Facts
     metrics: Metrics
     status_request: Request
-    """Asks a node for its `Status`; answered from its memory."""
+    """Requests a node's `Status`; served from memory."""
 
     def status(self, code: int, body: bytes) -> Status:
-        """A node's status, from its answer with this HTTP status. Raises StatusError."""
+        """Parse the response to `status_request`. Raises StatusError."""
 
-    def status_reader(self) -> StatusReader:
-        """For the polls of one node."""
+    def status_reader(self) -> StatusReader: ...
 
     def headers(self, secret: str) -> dict[str, str]:
-        """The headers of each request. ``secret``: the API key or the token; empty: none."""
+        """Return the headers of every request. ``secret`` is the API key or token, or empty."""
 
     def login(self, account: Account) -> Request | None:
-        """Asks for a token; None: the system has none."""
+        """Build the request for a token; None if the system has no logins."""
 
     def token(self, body: bytes) -> str:
-        """The token in the body of a 200 to `login`. Raises ValueError."""
+        """Return the token in the body of a successful login. Raises ValueError."""
 
     def outcome(self, code: int, body: bytes | None) -> Outcome:
-        """What an answer with this HTTP status means. Never raises."""
+        """Classify a response. Never raises."""
 
     def encoded(self, value: bytes) -> bytes:
-        """A value, in UTF-8, as it stands in a request's body."""
+        """Encode a UTF-8 value for a request's body."""
 
     def writer(self, namespace: str, beginning: str) -> Writer:
-        """Writes entries of this namespace whose keys begin so."""
+        """Return a writer for the keys of this namespace that start with ``beginning``."""
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
-        """Writes all these entries or none: up to `BATCH_ENTRIES`, whose values have `BATCH_BYTES` at most. None: the
-        system takes one at a time."""
+        """Build an atomic write within `BATCH_ENTRIES` and `BATCH_BYTES`; None if the system has no batches."""
 
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
     ) -> Read:
-        """Reads an entry.
+        """Prepare a read of one key. An empty ``consistency`` means the system's default.
 
-        Args:
-            namespace: of the entry.
-            key: of the entry.
-            known: its value; None: any value counts.
-            compared: how many of its first characters `Read.is_in` keeps to compare each answer with, at most.
-            consistency: one of the system's; empty: its default.
+        `Read.is_in` checks responses against the ``known`` value, if given, keeping at most its first ``compared``
+        characters for that.
         """
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
-        """Creates or changes a namespace; None: the system has none, so that its first entry creates it."""
+        """Build a request that creates or updates a namespace; None if the system has no namespaces."""
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        """Deletes an entry, or the namespace with all its entries."""
+        """Build a request that deletes a key or, without ``key``, the namespace with all its keys."""
 
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
-        """The entries of a namespace. ``values``: whether their values are needed."""
+        """List a namespace's entries, with their values unless ``values`` is False."""
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
-        """All namespaces; where the system has none, those of ``among`` that have entries."""
+        """List all namespaces; on a system without namespaces, those of ``among`` that have keys."""
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
-        """Numbers whose sum is that of the entries in all namespaces whose name begins so, ``without`` these."""
+        """List partial counts of the keys in the namespaces that start with ``beginning``, except ``without``."""
 
 
 def described(code: int, body: bytes) -> str:
-    """An answer of something else in words, for `StatusError`."""
+    """Describe an unexpected response, for the message of a `StatusError`."""
     text = line(" ".join(body[:1024].decode("utf-8", "replace").split()), 80)
     return f"answers {code} with {text!r}" if text else f"answers {code}, empty"
 
 
 def line(text: object, most: int = 60) -> str:
-    """Text from a server as a short line of printable ASCII; empty if it is no text."""
+    """Reduce a server's text to at most ``most`` printable ASCII characters; empty if it is not a string."""
     if not isinstance(text, str):
         return ""
     return "".join(char for char in text[:most] if char.isascii() and char.isprintable()).strip()

@@ -1,5 +1,4 @@
-"""Parses a JSON list item by item as its bytes come, so that a listing of 100 MB is never in memory as a whole.
-Pure."""
+"""Parses a JSON list incrementally, so that a listing of 100 MB is never in memory as a whole."""
 
 from __future__ import annotations
 
@@ -9,7 +8,7 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 ITEM_CHARACTERS: Final = 1024 * 1024
-"""Bound of one item. Values of 64 KB and more are not listed, and each character takes six in JSON at most."""
+"""The size limit of one item. Values of 64 KB and more are not listed, and a character takes at most six."""
 _BLANK = " \t\r\n"
 _OF_NUMBERS = "0123456789.eE+-"
 """``0.`` would be parsed as 0 and a rest, but may become 0.5 with the next bytes."""
@@ -19,7 +18,7 @@ class ListParser:
     """Takes bytes and returns the items that are complete."""
 
     def __init__(self, *, part: bool = False) -> None:
-        """``part``: whether the list is a part of something whose rest is ignored."""
+        """Create a parser. With ``part``, the list is inside a larger document, and what follows it is ignored."""
         self._part = part
         self._bytes = codecs.getincrementaldecoder("utf-8")()
         self._item = json.JSONDecoder().raw_decode
@@ -27,15 +26,10 @@ class ListParser:
         self._begun = False
         self._ended = False
         self._separated = True
-        """Whether an item may come next: after ``[`` or a comma."""
         self._any = False
 
     def feed(self, data: bytes) -> Iterator[Any]:
-        """The items that these bytes complete.
-
-        Raises:
-            ValueError: this is not a JSON list.
-        """
+        """Yield the items that these bytes complete. Raise ValueError if they are not a JSON list."""
         self._text += self._bytes.decode(data)
         place = 0
         text = self._text
@@ -77,7 +71,6 @@ class ListParser:
         self._text = text[place:]
 
     def close(self) -> None:
-        """End the list; raises ValueError if it is incomplete."""
         self._bytes.decode(b"", final=True)
         if not self._ended:
             raise ValueError("the list is cut short")

@@ -8,7 +8,6 @@ from typing import Protocol, runtime_checkable
 from confman_tui.systems.interface import Request
 
 MAX_MEMBERS = 64
-"""A longer member list is treated as malformed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,7 +22,7 @@ class Member:
     """How status responses refer to it (`Status.member`, `Status.leader`)."""
     voter: bool = True
     client_urls: tuple[str, ...] = ()
-    """What it advertises. Never a target of requests: use `endpoint`."""
+    """The advertised URLs. Never send requests there: use `endpoint`."""
     endpoint: str | None = None
     """The given or discovered endpoint that is this member; None if it is unlisted."""
 
@@ -76,4 +75,4 @@ class ReportsLiveness(Protocol):
     liveness_request: Request
 
     def failed_members(self, body: bytes) -> tuple[str, ...]:
-        """Their IDs, from a response of any status. Raises ValueError, KeyError or TypeError if it does not tell."""
+        """Return the failed members' IDs from a response of any status. Raises ValueError, KeyError or TypeError."""

@@ -63,7 +63,7 @@ def failure_text(error: BaseException) -> str:
 
 
 def request_of(request: object) -> Request:
-    """Encode a plug-in's request. Raises TypeError if it is none."""
+    """Convert a plug-in's request to the internal form. Raise TypeError if it is not a valid request."""
     if not isinstance(request, public.Request) or not request.path.startswith("/"):
         raise TypeError(f"expected a Request whose path begins with /, got {request!r}")
     body, headers = request.body, request.headers or _NO_HEADERS  # shared objects are encoded only once
@@ -74,7 +74,7 @@ def request_of(request: object) -> Request:
 
 
 def _result_of(steps: public.Steps[Any], body: bytes) -> Any:
-    """Run a method of one request against the body of its successful response. Raises ValueError."""
+    """Run a plug-in method that yields one request, given its successful response's body. Raises ValueError."""
     try:
         next(steps)
         steps.send(public.Response(200, body))
@@ -86,7 +86,6 @@ def _result_of(steps: public.Steps[Any], body: bytes) -> Any:
 
 
 def _check(plugin: public.Plugin) -> None:
-    """Find the mistakes that would otherwise show only under load."""
     key = "/".join(_SAMPLE_KEY)
     for method in ("status", "get", "keys", "members", "setup", "login"):
         if plugin.supports(method) and not inspect.isgeneratorfunction(getattr(plugin, method)):
@@ -103,13 +102,13 @@ def _check(plugin: public.Plugin) -> None:
 
 
 class PluginSystem:
-    """The key ``key`` of a namespace is the plug-in's ``namespace/key``."""
+    """Adapts a plug-in to `System`. A namespace is the key prefix ``namespace/``."""
 
     members_rejoin = True
     members_permission = "a token that may list the members"
 
     def __init__(self, name: str, plugin: public.Plugin) -> None:
-        """Raises PluginError, or whatever the plug-in raises when it builds its first requests."""
+        """Wrap and validate a plug-in. Raises PluginError, or whatever the plug-in's own code raises."""
         self.plugin = plugin
         credentials = "CONFMAN_BENCH_API_KEY" if not plugin.supports("login") else "--user and CONFMAN_BENCH_PASSWORD"
         advice = f"check {credentials}, and the permissions for keys that begin with bench-"
@@ -143,7 +142,7 @@ class PluginSystem:
             self.members_request = request_of(next(plugin.members()))
 
     def _read_served(self, code: int, body: bytes) -> bool | None:
-        """A refusal shows nothing: the node may have decided on it alone."""
+        """Return whether a read was served; None for a refusal, which the node may have decided alone."""
         meaning = self.outcome(code, body).meaning
         if meaning is Meaning.DONE:
             with suppress(ValueError):
@@ -155,7 +154,7 @@ class PluginSystem:
         return _StatusReader(self)
 
     def status(self, code: int, body: bytes) -> Status:
-        """Only tells whether the node is this system, if its status takes several requests."""
+        """Parse a status response. If the plug-in needs several, the result only confirms the kind of system."""
         return _StatusReader(self).status(code, body) or Status(False, False, None, None)
 
     def headers(self, secret: str) -> dict[str, str]:
@@ -264,8 +263,10 @@ class _StatusReader:
 
 
 def member_list(found: Sequence[public.Member], endpoints: int) -> MemberList | None:
-    """Convert a plug-in's members. Those without IDs can only confirm that each endpoint is a voter, and none is
-    missing: the result is then None, and otherwise ClusterError is raised."""
+    """Convert a plug-in's members. Without IDs, return None if all are voters and match the endpoints in number.
+
+    Raise ClusterError for any other list without IDs, and for an implausible one.
+    """
     if not 0 < (voters := sum(one.voter for one in found)) <= len(found) <= MAX_MEMBERS:
         raise ClusterError(f"the cluster lists no voter, or more than {MAX_MEMBERS} members")
     if any(one.id is None for one in found):
@@ -284,7 +285,6 @@ def member_list(found: Sequence[public.Member], endpoints: int) -> MemberList | 
 
 
 def _name_of(value: str | int | None) -> str | None:
-    """Return an ID or address from a plug-in as plain text, or None if there is none."""
     return None if value is None else line(str(value), 200) or None
 
 
@@ -304,7 +304,7 @@ def _status_of(said: public.NodeStatus) -> Status:
 
 
 class _Writer:
-    """Its method and headers are those of the latest write. The response was already checked by `Plugin.outcome`."""
+    """Builds a plug-in's writes. ``method`` and ``headers`` are the latest write's; `Plugin.outcome` checks it."""
 
     method = ""
     headers: Mapping[str, str] = _NO_HEADERS

@@ -15,10 +15,9 @@ class ForwardsReads(Protocol):
     progress_request: Request
 
     def progress(self, body: bytes) -> Vitals:
-        """The node's commit and applied index; None if it has no Raft log. Raises ValueError, KeyError or TypeError."""
+        """Parse the node's commit and applied index (None without a Raft log). Raises ValueError, KeyError or
+        TypeError."""
 
-    def local_read(self, namespace: str, key: str) -> Read:
-        """As `System.read`, served by the node itself."""
+    def local_read(self, namespace: str, key: str) -> Read: ...
 
-    def local_entries(self, namespace: str) -> Listing[Entry]:
-        """As `System.entries`, served by the node itself."""
+    def local_entries(self, namespace: str) -> Listing[Entry]: ...

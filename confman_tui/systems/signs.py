@@ -1,4 +1,4 @@
-"""The optional ability of a system to show, read-only, that a member works. Without it, that evidence is unknown."""
+"""Optional read-only health checks ("signs") that show whether a member works."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from confman_tui.systems.members import MemberList
 
 
 class Sign(NamedTuple):
-    """A request, and what its response shows."""
+    """A health check: a request, and the test of its response."""
 
     request: Request
     holds: Callable[[int, bytes], bool | None]
-    """Takes the HTTP status and the body, and never raises. None: the response shows neither."""
+    """Takes the HTTP status and body, and returns whether the check passed; None if unclear. Never raises."""
     as_client: bool = False
     """Whether it is sent with credentials and follows a redirect."""
 
@@ -31,14 +31,14 @@ class DataHash(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Signs:
-    """What a system offers besides its status. None: it has no such sign."""
+    """The health checks that a system offers besides its status; None where it has no such check."""
 
     serves: Sign
     """A linearizable request that reads none of the user's keys."""
     serves_without_status: Sign | None = None
-    """The same over another protocol, for a member whose status request hangs."""
+    """The `serves` check over another protocol, for a member whose status request hangs."""
     responds: Sign | None = None
-    """Holds as long as the process runs, whatever its disk does."""
+    """Passes as long as the process runs, whatever its disk does."""
     data_hash: DataHash | None = None
     members_in_status: Callable[[bytes], MemberList] | None = None
     """Parses a status response, for clients that may not read the member list. Raises as `DataHash.parse` does."""
@@ -46,11 +46,10 @@ class Signs:
 
 @runtime_checkable
 class OffersSigns(Protocol):
-    """A `System` with such signs."""
+    """A `System` that offers these health checks."""
 
     signs: Signs
 
 
 def signs_of(system: object) -> Signs | None:
-    """Return a system's signs, or None if it offers none."""
     return system.signs if isinstance(system, OffersSigns) else None

@@ -12,7 +12,7 @@ class Alarm:
 
     name: str
     raft_id: str = ""
-    """Of the member that raised it."""
+    """The ID of the member that raised the alarm."""
     blocks_writes: bool = True
 
 
@@ -29,7 +29,7 @@ class Vitals:
     quota_bytes: int | None = None
     alarms: tuple[Alarm, ...] | None = None
     revision: int | None = None
-    """Of its data: members with the same applied index must have the same."""
+    """The data's revision, which must be equal on members with the same applied index."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +63,6 @@ class HealthLimits:
     lag_entries: Limit | None = None
     quota_share: Limit | None = None
     alarm_advice: Mapping[str, str] = field(default_factory=dict)
-    """What to do, by the alarm's name."""
 
 
 def unsigned(value: object) -> int | None:

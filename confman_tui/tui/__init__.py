@@ -1,1 +1,1 @@
-"""The screen (Textual, plotext): shows the session's events, and turns keys into commands for the session."""
+"""The TUI (Textual, plotext): shows the session's events, and turns keys into commands for the session."""

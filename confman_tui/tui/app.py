@@ -1,4 +1,4 @@
-"""The app: takes events in, keeps time, and dispatches keys to the actions."""
+"""The Textual app: receives the session's events, schedules redraws, and dispatches keys to the actions."""
 
 from __future__ import annotations
 
@@ -60,25 +60,22 @@ from confman_tui.tui.widgets.keybar import KeyBar
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
 
 TICK_S = 0.25
-"""Least time between two drawings of gauges and counters."""
+"""Minimum time between two redraws of gauges and counters."""
 STEADY_S = 1.2
-"""During a run without news, the screen is drawn only when a new second comes in, because each drawing holds up this
-process's load for some milliseconds. After this long without one, it is drawn all the same."""
+"""The longest wait for a redraw during a steady run. Such a run is otherwise redrawn only on a new sample, because each
+redraw delays this process's load by some milliseconds."""
 TIMELINE_TICKS, SECOND_TICKS, IDLE_TICKS = 2, 4, 8
-"""The lanes are drawn twice a second while something moves in them, everything else once a second, and lanes and graphs
-every two seconds while nothing runs."""
+"""Ticks between redraws: of the timeline while it changes, of everything else, and of charts while idle."""
 
 Dispatched = dict[tuple[str, tuple[object, ...]], Action]
-"""The actions of a table, by the name and parameters that Textual dispatches."""
 
 
 def dispatched(table: KeyTable) -> Dispatched:
-    """The actions of a table."""
     return {textual_actions.parse(action.command)[1:]: action for action in table.actions}
 
 
 def bindings(table: KeyTable) -> list[BindingType]:
-    """The bindings of a table's actions, and ^C and ^L, which every screen has."""
+    """Return the bindings of a table's actions, plus ^C and ^L, which every app has."""
     return [
         *(Binding(a.key, a.command, a.label, show=False, tooltip=a.help, id=a.id) for a in table.actions),
         # Terminals send it for ^C; the screen is in raw mode, so no signal comes.
@@ -90,14 +87,13 @@ def bindings(table: KeyTable) -> list[BindingType]:
 class ConfmanApp(
     RunActions, FaultActions, ViewActions, DialogActions, HistoryActions, LeavingActions, inherit_bindings=False
 ):
-    """The dashboard over a session. `run` gives the exit code; ``crash`` holds a defect's exception."""
+    """The dashboard app for a session. `run` returns the exit code; ``crash`` holds an unexpected exception."""
 
     COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {ActionProvider}
     BINDINGS: ClassVar[list[BindingType]] = bindings(LIVE)
     DISPATCHED: Dispatched = dispatched(LIVE)
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
-        """Raises `UsageError` when a key of ``options.keymap`` can't work."""
         super().__init__(session, options, lag=lag)
         self._loop_of_app: asyncio.AbstractEventLoop | None = None
         self._early_quit: QuitRequested | None = None
@@ -137,10 +133,7 @@ class ConfmanApp(
             self.options.remember_theme(theme)
 
     def request_quit(self, exit_code: int | None = None) -> None:
-        """End as ``q`` does, but without a question; for signal handlers and other threads.
-
-        ``exit_code`` becomes the app's. If the app does not run yet, it ends as soon as it does.
-        """
+        """Quit as ``q`` does, but unconfirmed; safe in signal handlers, on other threads and before the app runs."""
         if self._loop_of_app is None:
             self._early_quit = QuitRequested(exit_code)
             return
@@ -149,7 +142,7 @@ class ConfmanApp(
             self._loop_of_app.call_soon_threadsafe(self.post_message, QuitRequested(exit_code))
 
     def request_leave(self, exit_code: int) -> None:
-        """End at once, as a second ``q`` does; for signal handlers."""
+        """Quit immediately, as a second ``q`` does; safe in signal handlers."""
         if self._loop_of_app is not None:
             with suppress(RuntimeError):
                 self._loop_of_app.call_soon_threadsafe(self.post_message, QuitRequested(exit_code, at_once=True))
@@ -164,7 +157,7 @@ class ConfmanApp(
     # -- events and time --------------------------------------------------------------------------------------------
 
     def on_events_arrived(self, message: EventsArrived) -> None:
-        """Apply the events that have come to the state, and draw what changed."""
+        """Apply the new events to the state, and draw what changed."""
         news = sampled = False
         for at, event in self.arrived():
             self.history.apply(event)
@@ -185,17 +178,16 @@ class ConfmanApp(
             self.draw()
 
     def arrived(self) -> Iterable[tuple[float, Event]]:
-        """(time, event) of the events since the last call, oldest first."""
+        """Return (time, event) for each event since the last call, oldest first."""
         now = self.options.clock()
         return [(now, event) for event in self.mailbox.take()]
 
     @property
     def is_over(self) -> bool:
-        """Whether the session has ended, and the screen with it."""
         return self.state.phase is Phase.CLOSED
 
     def announce(self, event: Event) -> None:
-        """Toasts for what must not be missed, and the drill's verdict."""
+        """Show a toast for an important event, or open the dialog that the event calls for."""
         if isinstance(event, NoticeGiven) and self.closing_since is not None:
             self.last_words.append(event.text)
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
@@ -226,7 +218,6 @@ class ConfmanApp(
             self.action_series()
 
     def _refused_words(self, event: SweepRefused) -> str:
-        """Why the sweep can't start, and the key that helps."""
         again = self.shown_key("sweep")
         way = f"{again} takes larger sizes"
         if event.seeded < event.held:
@@ -262,8 +253,7 @@ class ConfmanApp(
     # -- keys and clicks --------------------------------------------------------------------------------------------
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """True: the action is available. None: not now, and `run_action` says why. False: its key has another meaning
-        now."""
+        """Return True if the action is available, None if not now, False if its key has another meaning now."""
         asked = self.DISPATCHED.get((action, parameters))
         if asked is None:
             return super().check_action(action, parameters)
@@ -272,7 +262,7 @@ class ConfmanApp(
         return True if self.why_not(asked.id) is None else None
 
     def why_not(self, action: str) -> str | None:
-        """Why an action of the table can't be done now, as one sentence; None when it can."""
+        """Return a sentence that says why the action is unavailable now, or None if it is available."""
         return why_not(action, self.circumstances())
 
     async def run_action(
@@ -281,7 +271,7 @@ class ConfmanApp(
         default_namespace: DOMNode | None = None,
         namespaces: Mapping[str, DOMNode] | None = None,
     ) -> bool:
-        """As `App.run_action`; an action of the table that is not available shows the reason instead."""
+        """Run the action as `App.run_action` does or, if it is unavailable, show the reason."""
         if await super().run_action(action, default_namespace, namespaces):
             return True
         _, name, parameters = textual_actions.parse(action) if isinstance(action, str) else action
@@ -315,5 +305,4 @@ class ConfmanApp(
         self.show_details(message.scenario)
 
     def get_system_commands(self, screen: Screen[object]) -> Iterable[SystemCommand]:
-        """Textual's own commands are left out: the app's actions cover them."""
         return ()

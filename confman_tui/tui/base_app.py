@@ -35,36 +35,31 @@ from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import CrashKeepingApp, write_only_changes
 
 LEAST_GAP_S = 0.05
-"""Least time between two drawings; apart from that, news is drawn at once."""
 TOGETHER_S = 0.1
-"""How long the text of a second waits for its graphs, so that both appear together."""
+"""How long a sample's text waits for its graphs, so that both appear together."""
 
 STYLES = Path(__file__).parent / "styles"
-"""The folder of the style sheets."""
 
 
 class Panes(Flag):
-    """What a drawing covers."""
+    """The parts of the dashboard that a redraw covers."""
 
     TEXT = auto()
     LANES = auto()
-    """The cluster's timeline."""
     GRAPHS = auto()
     CHARTS = LANES | GRAPHS
     ALL = TEXT | LANES | GRAPHS
 
 
 class BaseApp(CrashKeepingApp):
-    """State, history and the dashboard that shows them."""
+    """Holds the state, the history and the dashboard that shows them. Raises `UsageError` for a bad keymap."""
 
     TITLE = "confman-tui"
     CSS_PATH: ClassVar[CSSPathType | None] = [STYLES / "dashboard.tcss", STYLES / "dialogs.tcss"]
     ALLOW_SELECT = False
     TABLE: KeyTable = LIVE
-    """What its keys do."""
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
-        """Raises `UsageError` when a key of ``options.keymap`` can't work."""
         options = replace(options, keymap=check_keymap(options.keymap))
         terminal.drop_misleading(os.environ)
         super().__init__()
@@ -81,16 +76,13 @@ class BaseApp(CrashKeepingApp):
         )
         self.dashboard = Dashboard(self.window, self.renderer, self.state, start_keys(options.keymap))
         self.drill_plan = (options.drill_fault, options.drill_rounds)
-        """Fault and rounds that the next drill's dialog suggests."""
         self.sweep_sizes = options.sweep_sizes
-        """Numbers of entries that the next sweep's dialog suggests."""
+        """Key counts that the next sweep's dialog suggests."""
         self.held: Frame | None = None
-        """The frame that the panes keep showing while the view is held."""
+        """The frame that the panes keep showing while the view is frozen."""
         self.closing_since: float | None = None
-        """When quitting began."""
         self._lag = lag or LagMeter()
         self._drawn = 0.0
-        """When text was last drawn, in the loop's time."""
         self._draw_waits = False
         self.set_keymap(options.keymap)
         write_only_changes()
@@ -101,7 +93,6 @@ class BaseApp(CrashKeepingApp):
         return self.dashboard
 
     def first_state(self) -> UiState:
-        """The state before the first event."""
         scenarios = (*self.options.locustfiles, *CATALOGUE)
         catalogue = [replace(scenario, key=self.shown_key(f"{RUN}{scenario.name}")) for scenario in scenarios]
         if self.options.workload is not None:
@@ -114,19 +105,17 @@ class BaseApp(CrashKeepingApp):
         return state
 
     def shown_key(self, action: str) -> str:
-        """The key of an action as the screen shows it; empty where it has none."""
+        """Return an action's key as it is displayed; empty if this app lacks the action."""
         return self.TABLE.shown_key(action, self.options.keymap)
 
     def offered(self) -> tuple[KeyHint, ...]:
-        """The entries of the key bar."""
         return hints(self.circumstances(), self.options.keymap, self.TABLE)
 
     def say(self, text: str, severity: SeverityLevel = "information") -> None:
-        """A short-lived note over the screen, as plain text."""
         self.notify(clean(text, 300), severity=severity, timeout=5, markup=False)
 
     def copy(self, text: str, what: str) -> None:
-        """Copy the text, and say where ``what`` is now, as far as that can be known."""
+        """Copy the text to the clipboard, and report the outcome in a toast that calls the text ``what``."""
         if terminal.copied_by_tmux(text):
             self.say(f"Copied: {what}")
         elif terminal.has_no_clipboard():
@@ -136,11 +125,10 @@ class BaseApp(CrashKeepingApp):
             self.say(f"Sent to the terminal's clipboard: {what}")
 
     def action_repaint(self) -> None:
-        """Draw all of the screen again: something else has written over it."""
+        """Repaint the whole terminal, after another program has written over it."""
         self.refresh(layout=True)
 
     def circumstances(self) -> Circumstances:
-        """Everything that decides which keys are available."""
         board = self.dashboard
         return Circumstances(
             self.state,
@@ -155,13 +143,12 @@ class BaseApp(CrashKeepingApp):
         )
 
     def frame(self) -> Frame:
-        """The inputs of a drawing now."""
         behind = None if self.held is None else self.state.events - self.held.state.events
         now = self.options.clock()
         return Frame(self.state, self.history, now, behind, self._lag.worst(), self.closing_since)
 
     def draw_soon(self) -> None:
-        """Draw everything, at once or as soon as the least gap since the last drawing has passed."""
+        """Draw everything now, or once `MIN_REDRAW_GAP_S` has passed since the last redraw."""
         gap = self.loop_time() - self._drawn
         if gap >= LEAST_GAP_S:
             self.draw(Panes.ALL)
@@ -170,7 +157,7 @@ class BaseApp(CrashKeepingApp):
             self.set_timer(LEAST_GAP_S - gap, lambda: self.draw(Panes.ALL))
 
     def draw(self, panes: Panes = Panes.TEXT) -> None:
-        """Draw these panes, even below a dialog, so that what the screen shows of the cluster stays current."""
+        """Draw these panes, even below a dialog, so that the cluster's state stays current."""
         if Panes.TEXT in panes:
             self._draw_waits = False
         board = self.dashboard
@@ -192,5 +179,4 @@ class BaseApp(CrashKeepingApp):
 
     @staticmethod
     def loop_time() -> float:
-        """The loop's own time, in seconds."""
         return asyncio.get_running_loop().time()

@@ -9,15 +9,15 @@ from confman_tui.results.model import ScenarioResult
 
 @dataclass(frozen=True, slots=True)
 class Batch:
-    """Immutable, so that a held view keeps its own."""
+    """Scenarios that were started together, and their results. Immutable, so a frozen view keeps its own."""
 
     names: tuple[str, ...] = ()
     results: tuple[ScenarioResult, ...] = ()
     over: bool = False
-    """Whether the session has been idle since."""
+    """Whether the session has become idle since the batch began."""
 
     def with_result(self, result: ScenarioResult) -> Batch:
-        """Add a result. That of a repeated run includes the earlier repeats, and replaces their result."""
+        """Return a batch with the result added. A repeat's result includes and replaces the earlier repeats'."""
         earlier = self.results[:-1] if len(result.repeats) > 1 else self.results
         return replace(self, results=(*earlier, result)) if len(self.names) > 1 else self
 
@@ -28,5 +28,4 @@ class Batch:
 
     @property
     def ended(self) -> int:
-        """The number of scenarios that have a result."""
         return len({result.of_scenario for result in self.results})

@@ -62,18 +62,16 @@ STATE_HELP = {
     NodeState.NOT_CONFMAN: "another service responds on its port",
     NodeState.WRONG: "its status has invalid values",
 }
-"""What each state of a node means, for the help and the cards' tooltips."""
 
 
 def state_color(state: NodeState, dark: bool) -> str:
-    """The colour of a node's state, as ``#rrggbb``; its glyph and word stand beside it always."""
     if state not in _STATE_MEANINGS:
         return role_colors(dark)["dim"]
     return _MEANINGS[dark][_STATE_MEANINGS[state]]
 
 
 class Look:
-    """The styles of one theme, dark or light, by meaning."""
+    """The text styles of the dark or the light theme, by meaning."""
 
     def __init__(self, dark: bool) -> None:
         roles = role_colors(dark)
@@ -85,25 +83,21 @@ class Look:
         self.warn = _MEANINGS[dark]["waits"]
         self.alarm = _MEANINGS[dark]["lost"]
         self.band = roles["band"]
-        """Write downtime in graphs."""
+        """The colour of write downtime in graphs."""
         self.accent = _MEANINGS[dark]["elected"]
 
     def term(self, term: int | None) -> str:
-        """A term's colour, the same as on the timeline."""
         return term_color(term, self.dark)
 
     def state(self, state: NodeState) -> str:
-        """A node state's colour."""
         return state_color(state, self.dark)
 
     def level(self, level: Level) -> str:
-        """A message's colour."""
         return {Level.INFO: self.text, Level.WARNING: self.warn, Level.ERROR: self.alarm}[level]
 
     def tone(self, tone: Tone) -> str:
-        """The style of a table's row."""
         return {"good": self.good, "bad": f"bold {self.alarm}", "warn": self.warn, "plain": self.text}[tone]
 
     def pill(self, color: str) -> str:
-        """Bold text on a background of ``color``."""
+        """Return the style of a badge: bold text on a background of ``color``."""
         return f"bold {'#101418' if self.dark else '#ffffff'} on {color}"

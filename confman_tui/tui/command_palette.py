@@ -12,7 +12,7 @@ from confman_tui.tui.keys.table import Action
 
 
 class ActionProvider(Provider):
-    """The actions, with their keys."""
+    """Offers the app's actions, with their keys, to Textual's command palette."""
 
     def _key(self, action: str) -> str:
         return f"key {cast(BaseApp, self.app).shown_key(action)}"

@@ -1,4 +1,4 @@
-"""An election as a card: one bar for its steps, and each step's seconds. Pure: plain values in, lines of text out."""
+"""Renders an election as a card of text lines: a bar of its steps, and the seconds to each step."""
 
 from __future__ import annotations
 
@@ -17,53 +17,43 @@ from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean, fit, wrap
 
 STEPS = tuple((word, glyph, field) for (field, word), glyph in zip(election_words.STEPS, "░▒▓█▃", strict=True))
-"""Each step's word, what fills the bar up to it, and its field of `Election`."""
+"""For each step: its name, the glyph that fills the bar up to the step, and its field of `Election`."""
 MOST_BAR = 72
-"""Greatest length of a bar: a longer one would not show more."""
 _BACK = STEPS[-1][0]
 _STEPS_WIDTH = sum(len(f"{glyph} {word} 0.00 s  ") for word, glyph, _ in STEPS)
 _INDENT = "  "
 _MOST_REASONS = 6
-"""Lines of the evidence for an election's cause."""
 
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One step that was seen."""
+    """One observed step of an election."""
 
     word: str
     glyph: str
     after_s: float
-    """Seconds from the origin."""
+    """Seconds since the election's origin."""
 
 
 def steps_of(election: Election) -> list[Step]:
-    """The steps that were seen, in their order."""
     return [Step(word, glyph, after) for word, glyph, field in STEPS if (after := getattr(election, field)) is not None]
 
 
 def awaited(election: Election) -> tuple[str, str]:
-    """Word and glyph of the first step that was not seen; if all were, those of the first write."""
+    """Return name and glyph of the first step not yet observed, or of the first write if all were."""
     missing = ((word, glyph) for word, glyph, field in STEPS[:-1] if getattr(election, field) is None)
     return next(missing, STEPS[3][:2])
 
 
 def seconds_of(election: Election) -> float:
-    """From the origin to the last step that is known, agreement included."""
+    """Return the seconds from the election's origin to its last known step, agreement included."""
     last = max((step.after_s for step in steps_of(election)), default=0.0)
     return max(last, election.agree_s or 0.0)
 
 
 def bar(election: Election, width: int, look: Look, *, whole_s: float = 0.0, now: float | None = None) -> Content:
-    """The steps to scale, over ``width`` cells.
-
-    Args:
-        election: what to draw.
-        width: cells for ``whole_s``.
-        look: the styles in force.
-        whole_s: the seconds that the width stands for; 0: the election's own.
-        now: for one that goes on: it lasts until this moment.
-    """
+    """Draw the steps to scale: ``width`` cells stand for ``full_bar_s`` or, if that is 0, for the whole election. An
+    ongoing election's bar extends to ``now``."""
     ends = [(STEPS[place][:2], end) for place, end in election_words.step_ends(election).items()]
     if now is not None:
         ends.append((awaited(election), max([now - election.origin, *(after for _, after in ends)])))
@@ -83,8 +73,7 @@ def bar(election: Election, width: int, look: Look, *, whole_s: float = 0.0, now
 def step_words(
     election: Election, width: int, look: Look, *, ongoing: bool = False, last: tuple[str, str] = ("", "")
 ) -> list[Content]:
-    """Each step with its glyph and its seconds from the origin, followed by ``last`` (text, style), in as many lines as
-    needed."""
+    """Return each step with its glyph and its seconds, then ``last`` (text, style), wrapped to ``width``."""
     parts = [
         (f"{step.glyph} ", f"{step.word} {numbers.short_seconds(step.after_s)}", step.word)
         for step in steps_of(election)
@@ -113,12 +102,11 @@ def step_words(
 
 
 def cause(election: Election, names: Mapping[str, str]) -> str:
-    """`election_words.short_cause` with the screen's names."""
     return election_words.short_cause(election, lambda node: name_of(node, names))
 
 
 def outcome(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
-    """``→ :6200, term 7``, that there is no leader, or that the old one leads on."""
+    """Return ``→ :6200, term 7``, or that there is no leader yet, or that the old leader stayed."""
     if election.new_leader is None:
         return "→ electing" if ongoing else "→ no winner"
     term = "" if election.term_after is None else f", term {election.term_after}"
@@ -126,7 +114,6 @@ def outcome(election: Election, names: Mapping[str, str], *, ongoing: bool = Fal
 
 
 def gap_words(election: Election) -> str:
-    """Write downtime and client stall, as far as they were measured."""
     return ", ".join(str(part) for part in (_downtime_words(election), worst_stall([election])) if part)
 
 
@@ -138,7 +125,7 @@ def _downtime_words(election: Election) -> str:
 
 
 def text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
-    """The whole card as one line of text: what is copied, and what a small screen shows."""
+    """Return the whole card as one line of plain text, for the clipboard and for small terminals."""
     steps = ", ".join(f"{step.word} {numbers.short_seconds(step.after_s)}" for step in steps_of(election))
     head = ("" if election.stalled else "election after ") + cause(election, names)
     if election.cause is ElectionCause.SPURIOUS:
@@ -150,7 +137,7 @@ def text(election: Election, names: Mapping[str, str], *, ongoing: bool = False)
 
 
 def _why(election: Election, names: Mapping[str, str]) -> str:
-    """The evidence for the cause, which an injected fault does not need, and the writes that were stuck."""
+    """Return the evidence for the cause (an injected fault needs none), and the stalled writes."""
     stuck = stuck_words(election, lambda node: name_of(node, names)) if election.stuck_writes else ""
     return "; ".join(filter(None, ("" if election.fault is not None else election.evidence, stuck)))
 
@@ -164,16 +151,8 @@ def card(
     head: Content | None = None,
     now: float | None = None,
 ) -> list[Content]:
-    """What happened, the bar, and the steps' seconds, the lines below the first indented.
-
-    Args:
-        election: what to show.
-        names: short names by base URL.
-        width: cells that each line may take.
-        look: the styles in force.
-        head: stands before the words of the first line.
-        now: for an election that goes on.
-    """
+    """Return the card's lines: cause and outcome, then the bar and the steps' seconds, indented. ``names`` maps base
+    URLs to short names, ``head`` starts the first line, ``now`` marks an ongoing election."""
     ongoing = now is not None
     gap = _downtime_words(election)
     if now is not None and election.first_write_s is None:
@@ -209,8 +188,7 @@ def one_line(
     whole_s: float = 0.0,
     now: float | None = None,
 ) -> Content:
-    """A card in one line, for a list of several: when, what, the bar, and as many of the words as fit. ``whole_s``: the
-    seconds of a full bar, which all lines of the list share."""
+    """Return a one-line card for a list: time, cause, bar and steps. The list's lines share ``full_bar_s``."""
     ongoing = now is not None
     clock = numbers.time_of_day(election.origin, 0)
     head = clean(f"{cause(election, names)} {outcome(election, names, ongoing=ongoing)}").ljust(36)
@@ -225,7 +203,7 @@ def one_line(
 
 
 def bars(elections: Sequence[tuple[str, Election]], width: int, look: Look) -> list[Content]:
-    """Elections behind their names, as bars on one scale, with the legend."""
+    """Return a labelled bar for each election, all on one time scale, and the legend."""
     whole = max((seconds_of(election) for _, election in elections), default=0.0)
     if whole <= 0:
         return []

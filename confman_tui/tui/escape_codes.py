@@ -1,8 +1,5 @@
-"""Encodes styled text for the terminal, with escape codes only where the style changes.
-
-Rich repeats all colours for each run of cells, some forty bytes, though most runs share the background of the one
-before. Over a slow connection that makes the screen lag.
-"""
+"""Encodes styled text for the terminal, with escape codes only where the style changes. Rich repeats all colours for
+each run of cells, some forty bytes, which makes the TUI lag over a slow connection."""
 
 from __future__ import annotations
 
@@ -35,7 +32,6 @@ def _named(codes: Iterable[str], default: str) -> str:
 
 @lru_cache(maxsize=16384)
 def _change(old: _Look, new: _Look) -> str:
-    """The escape sequence that leads from one look to another."""
     if old[0] != new[0]:
         return "\x1b[" + ";".join(("0", *(code for code in new if code))) + "m"
     codes = []
@@ -47,16 +43,15 @@ def _change(old: _Look, new: _Look) -> str:
 
 
 class SegmentWriter:
-    """Encodes segments; remembers the terminal's present style."""
+    """Encodes Rich segments as terminal output, tracking the terminal's present style."""
 
     def __init__(self, system: ColorSystem | None) -> None:
-        """``system``: the terminal's colours; None: it has none."""
+        """Encode for this colour system; None means that the terminal has no colours."""
         self._system = system
         self._now = _PLAIN
         self.parts: list[str] = []
 
     def write(self, segments: Iterable[Segment]) -> None:
-        """Add these segments."""
         system, parts, now = self._system, self.parts, self._now
         for text, style, control in segments:
             if not text or control:
@@ -76,7 +71,7 @@ class SegmentWriter:
         self._now = now
 
     def finish(self) -> str:
-        """All text so far, ending in the terminal's own look."""
+        """Return all text so far, ending in the terminal's default style."""
         if self._now != _PLAIN:
             self.parts.append("\x1b[0m")
         return "".join(self.parts)

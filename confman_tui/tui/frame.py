@@ -10,7 +10,7 @@ from confman_tui.tui.state import UiState
 
 @dataclass(frozen=True, slots=True)
 class ReplayMark:
-    """The position of a replay."""
+    """How far a replay has come, and how fast it plays."""
 
     position_s: float
     """Seconds from the recording's start."""
@@ -28,10 +28,9 @@ class Frame:
     history: History
     now: float
     held: int | None = None
-    """Events held back while the view is held; None while it is live."""
+    """Events that have arrived since the view was frozen; None while it is live."""
     screen_lag_s: float = 0.0
-    """The greatest delay of the screen's own loop in the last second."""
+    """The TUI's greatest event-loop lag in the last second."""
     closing_since: float | None = None
-    """When quitting began."""
     replay: ReplayMark | None = None
-    """Set while the screen shows a recording; None for a live session."""
+    """None for a live session."""

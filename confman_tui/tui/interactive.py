@@ -1,4 +1,4 @@
-"""The front end with a screen: connects the app to a session on another thread, and makes sure that both end."""
+"""The TUI front end: connects the app to a session on another thread, and makes sure that both end."""
 
 from __future__ import annotations
 
@@ -22,18 +22,18 @@ if TYPE_CHECKING:
     from confman_tui.tui.app import ConfmanApp
 
 JOIN_S = 8.0
-"""Longest wait for the session after the screen has closed; its stop and clean-up have shorter limits."""
+"""Longest wait for the session after the TUI has closed; its stop and cleanup have shorter limits."""
 HASTY_JOIN_S = 0.1
-"""The same if the user left at once or has already waited long."""
+"""Replaces `JOIN_S` if the user quit immediately or has already waited long."""
 ABANDON_S = 0.6
 """Longest wait for the end of the demo cluster's processes when the session did not end."""
 STDIN, STDOUT = 0, 1
 _TERMINAL_AS_BEFORE = b"\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?1015l\x1b[?2004l\x1b[?25h\x1b[?1049l\x1b[0m"
-"""No mouse, no bracketed paste, the cursor, the ordinary screen, no colours (xterm's control sequences)."""
+"""xterm sequences: mouse and bracketed paste off, cursor on, main screen, default colours."""
 
 
 def run_interactive(resolved: Resolved, make_demo: MakeDemo) -> int:
-    """Show the screen until the user leaves, a signal comes or the terminal is closed. Returns the exit code."""
+    """Run the TUI until the user quits, a signal arrives or the terminal closes; return the exit code."""
     # Before the app, and on the main thread: importing Locust registers a signal handler.
     prepare()
     from confman_tui.tui.app import ConfmanApp
@@ -95,7 +95,7 @@ def run_interactive(resolved: Resolved, make_demo: MakeDemo) -> int:
 
 
 def _conclude(app: ConfmanApp, session: SessionThread, *, ended: bool) -> int:
-    """Print what went wrong, and decide the exit code. ``ended``: whether the session has ended."""
+    """Print what went wrong, and return the exit code. ``ended`` says whether the session has ended."""
     from confman_tui.tui.run_screen import decide
 
     reasons = app.state.exit_reasons
@@ -112,8 +112,7 @@ def _conclude(app: ConfmanApp, session: SessionThread, *, ended: bool) -> int:
 
 
 def _restorer() -> Callable[[], None]:
-    """Returns a function that restores the terminal to its present state without blocking: if the terminal's output is
-    stopped, nothing is written."""
+    """Return a function that restores the terminal's present state. It skips output that would block."""
     try:
         before = termios.tcgetattr(STDIN)
     except termios.error:

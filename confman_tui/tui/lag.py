@@ -1,4 +1,4 @@
-"""Measures how late the screen's own event loop is: a busy screen would disturb the load and falsify its latencies."""
+"""Measures the TUI's event-loop lag: a busy TUI would disturb the load and falsify its latencies."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class LagMeter:
         self._handle: asyncio.TimerHandle | None = None
 
     def start(self) -> None:
-        """Begin; needs a running loop."""
+        """Start measuring; needs a running event loop."""
         loop = asyncio.get_running_loop()
         due = loop.time() + self.INTERVAL_S
         self._handle = loop.call_at(due, self._fire, due)
@@ -29,10 +29,9 @@ class LagMeter:
         self._handle = loop.call_at(following, self._fire, following)
 
     def stop(self) -> None:
-        """End."""
         if self._handle is not None:
             self._handle.cancel()
 
     def worst(self) -> float:
-        """The worst of the last second, in seconds."""
+        """Return the greatest lag of the last second, in seconds."""
         return max(self._late, default=0.0)

@@ -1,4 +1,4 @@
-"""Which regions a screen of a given size shows, and how many rows each gets. Arithmetic only, no Textual."""
+"""Computes which panes the dashboard shows at a terminal size, and how many rows each gets."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from enum import StrEnum
 from math import ceil
 
 LEAST_WIDTH, LEAST_HEIGHT = 60, 20
-"""Below this height only header, lanes and the running row are shown."""
+"""Below this size only the header, the timeline and the running row are shown."""
 
 WIDE = 110
 """From this width on, graphs are side by side, and so are table and log."""
@@ -24,14 +24,12 @@ LEAST_LOG = 4
 LEAST_GRAPH = 6
 """Rows that a graph needs inside its frame."""
 TABLE_ROWS, GOOD_GRAPH = 6, 13
-"""The table scrolls if it has more scenarios than the first, unless the graphs keep as many rows as the second."""
+"""The table scrolls beyond `TABLE_ROWS` scenarios, unless the graphs can keep `GOOD_GRAPH_ROWS` rows."""
 TWO_GRAPHS_WIDTH = 80
-"""From this width on, `watch` shows graphs side by side."""
 
 METRICS_WIDTH = 120
-"""From this width on, cards can have a line for the nodes' own metrics …"""
+"""From this width on, cards can have a line for the nodes' own metrics."""
 METRICS_GRAPHS = 12
-"""… if the graphs have at least this many rows."""
 
 
 class CardStyle(StrEnum):
@@ -40,13 +38,13 @@ class CardStyle(StrEnum):
     FULL = "full"
     LINE = "line"
     CHIP = "chip"
-    """Glyph, name, word: for many nodes on a small screen."""
+    """Only glyph, name and state: for many nodes in a small terminal."""
     NONE = "none"
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """Rows per region, top to bottom; a region of 0 rows is not shown. Together they never exceed the screen."""
+    """The dashboard's layout: rows per pane, top to bottom, never more than the terminal has. 0 hides a pane."""
 
     header: int
     cards: int
@@ -56,7 +54,6 @@ class Plan:
     """Rows of one card, its frame included."""
     timeline: int
     framed: bool
-    """Whether timeline and graphs have a frame."""
     graphs: int
     graph_count: int
     """How many graphs are shown at once: 0, 1, 2 or, in `watch`, 4."""
@@ -67,19 +64,15 @@ class Plan:
     log: int
     """Rows of the event log with its frame."""
     log_beside: bool
-    """Whether the log is to the right of the table."""
     last_event: int
     keys: int
     elections: int = 0
     """Rows of the last elections with their frame."""
     histogram: bool = False
-    """Whether the latency histogram is beside the graphs."""
     thresholds: int = 0
-    """Rows of the thresholds: one if there are any."""
 
     @property
     def total(self) -> int:
-        """All rows together."""
         beside = max(self.table, self.log) if self.log_beside else self.table + self.log
         return (
             self.header + self.cards + self.timeline + self.graphs + self.elections + beside
@@ -88,7 +81,6 @@ class Plan:
 
 
 def plan(width: int, height: int, nodes: int, scenarios: int) -> Plan:
-    """The plan for a screen of ``width`` × ``height`` cells, for this many nodes and scenarios."""
     nodes = max(1, nodes)
     if width < LEAST_WIDTH or height < LEAST_HEIGHT:
         return _tiny(height, nodes)
@@ -135,10 +127,8 @@ def plan(width: int, height: int, nodes: int, scenarios: int) -> Plan:
 
 
 def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
-    """The plan of `watch`: the member table in the place of the cards, up to four graphs, elections and the log.
-
-    ``members`` is 0 while the health is unknown, as in the recordings of earlier releases: the cards stay then.
-    """
+    """Return the layout of `watch`: the member table, up to four graphs, elections and the log. ``members`` is 0 while
+    the health is unknown, as in recordings of earlier releases; the cards are shown then."""
     made = plan(width, height, nodes, 0)
     if not made.cards:
         return replace(made, running=0, last_event=min(made.running, 1))
@@ -169,14 +159,13 @@ def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
 
 
 def with_table(made: Plan) -> Plan:
-    """The plan of a small screen with the scenario table in the place of the graphs."""
+    """Return the layout with the scenario table in place of the graphs, for a small terminal."""
     rows = made.graphs + made.running + made.last_event
     return replace(made, graphs=0, graph_count=0, table=rows, running=0, last_event=0)
 
 
 def with_reads(made: Plan) -> Plan:
-    """The plan with an additional lane for reads on the timeline. The row is taken from the graphs or the log; if
-    neither can give one, the plan stays as it is."""
+    """Return the layout with a reads lane, if the graphs or the log can spare a row."""
     if made.graph_count and made.graphs > LEAST_GRAPH:
         return replace(made, graphs=made.graphs - 1, timeline=made.timeline + 1)
     if made.log > LEAST_LOG:
@@ -185,16 +174,14 @@ def with_reads(made: Plan) -> Plan:
 
 
 def with_metrics(made: Plan, width: int) -> Plan:
-    """The plan with an additional line on the cards for what nodes report of themselves, taken from the graphs. Wide
-    screens only, with all cards in one row."""
+    """Return the layout with a metrics line on the cards, if it is wide and all cards are in one row."""
     if width < METRICS_WIDTH or made.cards != made.card_lines or made.graphs < METRICS_GRAPHS:
         return made
     return replace(made, cards=made.cards + 1, card_lines=made.card_lines + 1, graphs=made.graphs - 1)
 
 
 def with_thresholds(made: Plan) -> Plan:
-    """The plan with a row for thresholds. It is taken from the graphs, else from the log, else from the line of the
-    last event. A screen that is too small for cards gets none."""
+    """Return the layout with a thresholds row, if the graphs, the log or the last event can give one up."""
     if made.graph_count:
         return replace(made, graphs=made.graphs - 1, thresholds=1)
     if made.log > LEAST_LOG:
@@ -205,15 +192,14 @@ def with_thresholds(made: Plan) -> Plan:
 
 
 def with_readable_graphs(made: Plan, lost: int) -> Plan:
-    """The plan in which the table scrolls rather than the graphs get too flat. ``lost``: rows of the graphs that show
-    something else."""
+    """Return the layout with table rows given to flat graphs, which lose ``taken_rows`` to other panes."""
     spare = made.table - (TABLE_ROWS + 4) if made.log_beside else 0
     moved = max(0, min(spare, GOOD_GRAPH - 1 + lost - made.graphs))
     return replace(made, graphs=made.graphs + moved, table=made.table - moved, log=made.log - moved)
 
 
 def _cards(width: int, height: int, nodes: int) -> tuple[CardStyle, int, int]:
-    """Style, columns and rows of one card."""
+    """Return the cards' style, the number of columns, and the rows of one card."""
     columns = _balanced(nodes, width // CARD_WIDTH)
     lines = 5 if height >= 48 else 4
     even = nodes > 3 or columns == nodes
@@ -226,7 +212,7 @@ def _cards(width: int, height: int, nodes: int) -> tuple[CardStyle, int, int]:
 
 
 def _balanced(nodes: int, most: int) -> int:
-    """The number of columns, at most ``most``, that fills the rows most evenly; 0 if none fits."""
+    """Return the number of columns that fills the rows most evenly; 0 if none fits."""
     if most < 1:
         return 0
     return ceil(nodes / ceil(nodes / min(most, nodes)))

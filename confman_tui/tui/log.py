@@ -1,4 +1,4 @@
-"""The screen's event log: a bounded list of lines, sorted by time. `confman_tui.session.event_text` words them."""
+"""The TUI's event log: a bounded list of lines by time, worded by `confman_tui.session.event_text`."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean
 
 MOST_LINES = 2_000
-"""Lines kept; older ones are in the files."""
+"""Older lines are only in the run's files."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,14 +40,11 @@ class LogLine(EventLine):
     """One line of the log, safe to show."""
 
     election: Election | None = None
-    """Set if the line is an election's card."""
     ongoing: bool = False
-    """Whether the card's election is still in progress."""
     step_of: str | None = None
-    """Set if an election's card shows the same fact: the lost node's base URL, or empty if the node does not matter.
-    None: any other line."""
+    """For a step that an election's card shows too: the lost node's base URL, or empty for any node. Else None."""
     fact: FactObserved | None = None
-    """Its source, if it is a fact about a node, whose member name may become known later."""
+    """The source event of a line about a node, to reword the line once the member's name is known."""
 
     @property
     def shown_at(self) -> int:
@@ -56,24 +53,18 @@ class LogLine(EventLine):
 
     @property
     def plain(self) -> str:
-        """The whole line as it is copied."""
+        """The whole line as plain text, for the clipboard."""
         return f"{numbers.time_of_day(self.at)} {self.glyph} {self.text}"
 
 
 class EventLog:
-    """A bounded list of lines, sorted by time, oldest first.
-
-    Some lines come late (a lost leader is known only after a poll's deadline, a run's figures after its writes are
-    verified). Each is inserted at its time; lines with the same time keep the order in which they came.
-    """
+    """A bounded list of lines, oldest first. Late lines are inserted at their time; ties keep their order."""
 
     def __init__(self) -> None:
         self.lines: deque[LogLine] = deque(maxlen=MOST_LINES)
         self.total = 0
-        """Number of changes so far."""
 
     def add(self, line: LogLine) -> None:
-        """Insert a new line."""
         self.total += 1
         if line.election is not None:
             self._drop_card(line.election.origin)
@@ -91,29 +82,25 @@ class EventLog:
         self.lines.insert(place, line)
 
     def _drop_card(self, origin: float) -> None:
-        """An election keeps only its newest card."""
         for place in range(len(self.lines) - 1, -1, -1):
             held = self.lines[place].election
             if held is not None and (held.origin == origin or self.lines[place].ongoing):
                 del self.lines[place]
 
     def rename(self, names: Mapping[str, str]) -> None:
-        """Reword the facts about nodes with these names."""
         for place, line in enumerate(list(self.lines)):
             if line.fact is not None:
                 self.lines[place] = describe(line.fact, names, (), line.at) or line
         self.total += 1
 
     def copy(self) -> EventLog:
-        """An independent copy, for a held view."""
         kept = EventLog()
         kept.lines.extend(self.lines)
         kept.total = self.total
         return kept
 
     def newest_first(self, topic: Topic | None) -> tuple[LogLine, ...]:
-        """All lines, or those of one topic, newest first. The topic of problems includes every line that is more than
-        news. Without a topic, an election's card replaces the lines about its steps."""
+        """Return a topic's lines (problems include all warnings), or all lines with cards for election steps."""
         if topic is None:
             return tuple(reversed(self._folded()))
         problems = topic is Topic.PROBLEMS
@@ -147,9 +134,7 @@ _STEPS = frozenset(
         FactKind.FOLLOWS_DEAD_LEADER,
     }
 )
-"""Facts that an election's card also shows, whichever node they concern."""
 _SLACK_S, _LATE_S = 0.1, 1.0
-"""How far before an election's origin or after its last step a line can be and still belong to it."""
 
 
 def _step_of(event: Event) -> str | None:
@@ -167,23 +152,20 @@ def _step_of(event: Event) -> str | None:
 
 
 def next_topic(topic: Topic | None) -> Topic | None:
-    """The topic that follows ``topic`` when the user steps through them; None: all lines."""
+    """Return the next topic in the filter's cycle; None stands for all lines."""
     topics: list[Topic | None] = [None, *Topic]
     return topics[(topics.index(topic) + 1) % len(topics)]
 
 
 def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> LogLine:
-    """An election's card as a line of the log."""
     at = election.origin + seconds_of(election)
     words = election_text(election, names, ongoing=ongoing)
     return LogLine(at, "◔", words, Topic.CLUSTER, event_text.election_level(election), election, ongoing)
 
 
 def describe(event: Event, names: Mapping[str, str], known: Collection[float], now: float) -> LogLine | None:
-    """The log's line for ``event``, if it has one; see `confman_tui.session.event_text.line_of`.
-
-    ``known`` holds the origins of elections that already have a line; ``now`` is the time of events without their own.
-    """
+    """Return the log line for ``event``, if it has one. ``known`` has the origins of elections that are already logged;
+    ``now`` is the time of events without their own."""
     if isinstance(event, ElectionMeasured):
         return election_line(event.election, names)
     line = event_text.line_of(event, lambda node: name_of(node, names), known, now)
@@ -196,7 +178,7 @@ def describe(event: Event, names: Mapping[str, str], known: Collection[float], n
 
 
 def deferred_words(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:
-    """`event_text.deferred_words`, with the key that cancels a run that waits for the data."""
+    """Return the text about a deferred run, with the key that cancels a run that waits for the data."""
     text = clean(event_text.deferred_words(event))
     if not stop_key or isinstance(event, DeferredRunDropped) or event.after:
         return text
@@ -204,5 +186,4 @@ def deferred_words(event: RunDeferred | DeferredRunDropped, stop_key: str = "") 
 
 
 def fault_words(fault: Fault, names: Mapping[str, str]) -> str:
-    """``kill :6100 (you)``."""
     return clean(account.fault_words(fault, lambda node: name_of(node, names)))

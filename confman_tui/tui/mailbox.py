@@ -25,7 +25,7 @@ class EventsArrived(Message):
     """There are events in the mailbox. One such message is enough for any number of them."""
 
     def __init__(self, *, draw_gauges: bool = False) -> None:
-        """``draw_gauges``: also draw changed gauges if there is no news."""
+        """With ``draw_gauges``, changed gauges are drawn even if no event is urgent."""
         super().__init__()
         self.draw_gauges = draw_gauges
 
@@ -37,21 +37,18 @@ class QuitRequested(Message):
     """A request from a signal or another thread to end the program."""
 
     def __init__(self, exit_code: int | None, *, at_once: bool = False) -> None:
-        """``at_once``: without waiting for the session's end."""
+        """With ``at_once``, the TUI closes without waiting for the session to end."""
         super().__init__()
         self.exit_code = exit_code
         self.at_once = at_once
 
 
 class Mailbox:
-    """Takes events on the session's thread and hands them over on the screen's.
-
-    History (facts, samples, notices, acknowledged writes) is kept complete and in order. Gauges (`ClusterChanged`,
-    `ProgressMade`) replace an older one of their kind and, unless they bring news, wait for the next drawing.
-    """
+    """Passes events from the session's thread to the TUI's, complete and in order, except for gauges. A gauge
+    (`ClusterChanged`, `ProgressMade`) replaces the previous one and, without news, waits for the next redraw."""
 
     def __init__(self, post: Callable[[Message], object]) -> None:
-        """``post`` takes messages to the screen from any thread; RuntimeError where the screen has ended."""
+        """``post`` sends a message to the app from any thread, and raises RuntimeError once the app has ended."""
         self._post = post
         self._lock = threading.Lock()
         self._history: deque[Event] = deque()
@@ -60,7 +57,7 @@ class Mailbox:
         self._woken = False
 
     def put(self, event: Event) -> None:
-        """Take one event; returns at once, on any thread."""
+        """Queue an event without blocking; safe on any thread."""
         with self._lock:
             urgent = True
             if isinstance(event, ClusterChanged):
@@ -83,7 +80,7 @@ class Mailbox:
                 self._post(EventsArrived())
 
     def _keep_changed_view(self, event: ClusterChanged) -> None:
-        """Keep the last view before one with news: otherwise the timeline would miss a state of 20 ms."""
+        """Store the view, queueing the previous one if this has news: else the timeline would miss a 20 ms state."""
         held = self._cluster
         if held is not None and event.news:
             self._history.append(held)
@@ -92,7 +89,7 @@ class Mailbox:
         self._cluster = event
 
     def take(self) -> list[Event]:
-        """All that came since the last time, oldest first."""
+        """Remove and return all queued events, oldest first."""
         with self._lock:
             events: list[Event] = list(self._history)
             self._history.clear()

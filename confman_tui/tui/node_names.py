@@ -1,4 +1,4 @@
-"""The name of a node on the screen."""
+"""The names under which the TUI shows nodes."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from confman_tui.tui.text import clean
 
 
 def display_names(nodes: Sequence[str], health: ClusterHealth | None) -> dict[str, str]:
-    """Each endpoint's member name, or its short address while that is unknown. Host names lose their common domain."""
+    """Return each endpoint's member name, or its short address if unknown. Host names lose their common domain."""
     members = {member.endpoint: member.name for member in health.members} if health is not None else {}
     names = {node: members.get(node, short) for node, short in short_names(nodes).items()}
     if len({name.partition(".")[2] for name in names.values()}) == 1 and all(n[:1].isalpha() for n in names.values()):
@@ -19,10 +19,7 @@ def display_names(nodes: Sequence[str], health: ClusterHealth | None) -> dict[st
 
 
 def name_of(node: str | None, names: Mapping[str, str]) -> str:
-    """The short name of ``node``; its cleaned address when it is not one of the configured ones.
-
-    Before the nodes are known, it is named by its port.
-    """
+    """Return the node's short name: its cleaned address if it is not in ``names``, its port if that is empty."""
     if node is None:
         return "?"
     known = names.get(node)

@@ -1,4 +1,4 @@
-"""Formats numbers for the screen, as plain text without padding. `results.formatting` has the common ones."""
+"""Formats numbers for the TUI, as plain text without padding. `results.formatting` has the common formats."""
 
 from __future__ import annotations
 
@@ -16,12 +16,11 @@ size = size_words
 
 
 def short_interval(seconds: float) -> str:
-    """An interval as it is set: ``50 ms``, ``250 ms``, ``2 s``."""
     return f"{seconds * 1000:g} ms" if seconds < 1 else f"{seconds:g} s"
 
 
 def minutes(seconds: float) -> str:
-    """A counter: ``00:07``; with hours ``1:02:03``."""
+    """Return a duration as ``00:07``, or with hours as ``1:02:03``."""
     whole = max(0, int(seconds))
     hours, rest = divmod(whole, 3600)
     text = f"{rest // 60:02d}:{rest % 60:02d}"
@@ -29,14 +28,13 @@ def minutes(seconds: float) -> str:
 
 
 def time_of_day(at: float, digits: int = 2) -> str:
-    """Local time of day: ``12:04:11.21``."""
     moment = datetime.fromtimestamp(at)
     text = moment.strftime("%H:%M:%S")
     return f"{text}.{moment.microsecond:06d}"[: 9 + digits] if digits else text
 
 
 def log_time(at: float, now: float, digits: int = 2) -> str:
-    """The time of day, and on another day than now the day without parts of a second: ``Fri 12:04:11``."""
+    """Return the time of day or, on another day than ``now``, a text like ``Fri 12:04:11``."""
     moment = datetime.fromtimestamp(at)
     if moment.date() == datetime.fromtimestamp(now).date():
         return time_of_day(at, digits)
@@ -44,12 +42,11 @@ def log_time(at: float, now: float, digits: int = 2) -> str:
 
 
 def per_cent(fraction: float) -> str:
-    """A share as whole per cent: ``31 %``."""
     return f"{fraction * 100:.0f} %"
 
 
 def bar(fraction: float, width: int) -> str:
-    """A bar of heavy and light strokes, with half steps: readable without colour."""
+    """Return a progress bar of heavy and light strokes, with half steps: readable without colour."""
     halves = round(max(0.0, min(1.0, fraction)) * width * 2)
     full, half = divmod(halves, 2)
     return "━" * full + ("╸" if half else "") + "─" * (width - full - half)

@@ -1,4 +1,4 @@
-"""Runs work that may take a while on another thread than the screen's."""
+"""Runs slow work off the TUI's thread."""
 
 from __future__ import annotations
 
@@ -12,8 +12,7 @@ Done = TypeVar("Done")
 
 
 async def on_thread(work: Callable[[], Done], name: str) -> Done:
-    """Run ``work`` on a new thread with this name, and return or raise what it does. Unlike with ``asyncio.to_thread``,
-    the program's end does not wait for the thread."""
+    """Await ``work`` on a new thread. Unlike `asyncio.to_thread`, the thread does not delay the program's exit."""
     loop = asyncio.get_running_loop()
     done: asyncio.Future[Done] = loop.create_future()
 

@@ -1,4 +1,4 @@
-"""The rows of the scenario table: one per scenario, with live figures while it runs and the results afterwards."""
+"""The rows of the scenario table: one per scenario, with live metrics or the last run's results."""
 
 from __future__ import annotations
 
@@ -20,7 +20,6 @@ DRILL = Scenario("e", "drill", 10, 0.0, Target.LEADER, 1.0, (0.05, 0.1))
 
 
 LATEST_S = 15
-"""Seconds of a run whose latencies the live histogram shows."""
 
 
 class RowStatus(StrEnum):
@@ -31,7 +30,6 @@ class RowStatus(StrEnum):
     RUNNING = "running"
     DONE = "done"
     STOPPED = "stopped"
-    """Stopped before its planned end."""
 
 
 @dataclass(slots=True)
@@ -42,30 +40,24 @@ class Row:
     status: RowStatus = RowStatus.NEVER
     started: ScenarioStarted | None = None
     sample: SecondSample | None = None
-    """The last second of the present run."""
     generator: GeneratorSample | None = None
-    """What this program and its machine used in about the same second."""
+    """The load generator's and its machine's resource use in about the same second."""
     requests: int = 0
-    """Requests that have ended in the present run."""
     failed: Counter[Cause] = field(default_factory=Counter)
     error_texts: Counter[str] = field(default_factory=Counter)
     per_node: Counter[str] = field(default_factory=Counter)
     max_us: int | None = None
     latest: deque[LatencyClasses] = field(default_factory=lambda: deque(maxlen=LATEST_S))
-    """The latencies of the last seconds of the present run."""
     result: ScenarioResult | None = None
-    """The result of the last finished run."""
     verdict: Verdict | None = None
-    """The verdict on it."""
     rate: float | None = None
-    """Open loop: requests per second asked for, now or at the last run's end. None: closed loop."""
+    """Open loop: the target requests per second, now or at the last run's end. None: closed loop."""
     thresholds: tuple[ThresholdResult, ...] = ()
-    """The thresholds' present state, or their final one after the run."""
     limit: GeneratorBound | None = None
     """Why the generator is or was the limit of the present or last run."""
 
     def start(self, event: ScenarioStarted) -> None:
-        """A run of this scenario begins: clear the figures of an earlier one."""
+        """Begin a run of this scenario, clearing the earlier run's metrics."""
         self.status = RowStatus.RUNNING
         self.started = event
         self.sample = None
@@ -82,7 +74,6 @@ class Row:
         self.thresholds = ()
 
     def add(self, sample: SecondSample) -> None:
-        """Take a second of the run."""
         self.sample = sample
         self.requests += sample.ok + sample.failures
         self.failed.update(sample.failed)
@@ -93,7 +84,6 @@ class Row:
             self.max_us = max(self.max_us or 0, sample.max_us)
 
     def end(self, result: ScenarioResult) -> None:
-        """Take the final figures of the run."""
         self.status = RowStatus.STOPPED if result.outcome.stopped_early else RowStatus.DONE
         self.result = result
         self.sample = None
@@ -103,7 +93,6 @@ class Row:
         self.verdict = verdict_of(result)
 
     def copy(self) -> Row:
-        """An independent copy, for a held view."""
         return replace(
             self,
             failed=Counter(self.failed),
@@ -114,11 +103,10 @@ class Row:
 
     @property
     def failures(self) -> int:
-        """Failed requests of the present or last run."""
         return self.result.outcome.failures if self.result else sum(self.failed.values())
 
 
 def workload_row(started: ScenarioStarted, key: str) -> Row:
-    """A row for a run that has none yet: a preset, or in a replay a workload file, of which only the name is known."""
+    """Return a row for a run that has none yet: a preset or, in a replay, a workload file known only by name."""
     named = custom(replace(DRILL.workload, name=clean(started.name, 40)), started.users, started.duration_s or 0.0)
     return Row(replace(next((preset for preset in PRESETS if preset.name == started.name), named), key=key))

@@ -1,4 +1,4 @@
-"""Fits lanes and graphs to the current run, and afterwards to the last one."""
+"""Fits the time window of the timeline and the graphs to the current run, and afterwards to the last run."""
 
 from __future__ import annotations
 
@@ -15,11 +15,9 @@ class RunFit:
     def __init__(self, window: TimeWindow) -> None:
         self._window = window
         self.last: ScenarioResult | None = None
-        """The run to which the window was last fitted."""
 
     def take(self, event: Event, state: UiState) -> None:
-        """Adjust the window after an event was applied to ``state``. If something happens to the cluster after a run,
-        it is shown live."""
+        """Adjust the window once ``state`` has the event. A fault or a lost leader after a run makes it live again."""
         if isinstance(event, ScenarioStarted):
             planned_s = event.duration_s and event.warmup_s + event.duration_s
             self._window.current_run = CurrentRun(event.name, event.at, planned_s)

@@ -1,4 +1,4 @@
-"""Runs the screen, and afterwards prints what the user must know."""
+"""Runs the app, and afterwards prints the summary, errors and the reasons for the exit code."""
 
 from __future__ import annotations
 
@@ -20,18 +20,14 @@ def _plain(line: str) -> str:
 
 
 def run(session: SessionCommands, options: UiOptions) -> int:
-    """Run until the user, a signal or a defect ends the screen. The terminal is restored when this returns.
-
-    The session has been asked to quit, but may not have ended yet: the caller joins it.
-    """
+    """Run the TUI and return its exit code. The session may not have ended yet: the caller joins it."""
     app = ConfmanApp(session, options)
     finish(app)
     return app.state.exit_code
 
 
 def finish(app: ConfmanApp) -> None:
-    """Run ``app`` and then, with the terminal restored, print on stderr what the user must know. `decide` determines
-    the exit code once the session has ended, too."""
+    """Run ``app`` and then, with the terminal restored, print its summary or its crash."""
     app.run()
     if app.crash is not None:
         app.session.quit()
@@ -50,8 +46,7 @@ def finish(app: ConfmanApp) -> None:
 
 
 def decide(state: UiState, of_session: ExitReasons) -> int:
-    """The program's exit code, with a line on stderr for each reason. The session's own notes count as well, since a
-    screen that was left at once has not seen its last events."""
+    """Print each exit reason and return the exit code. The session's reasons count too: the TUI may miss some."""
     state.exit_reasons.join(of_session)
     for line in state.exit_reasons.lines():
         sys.stderr.write(f"confman-tui: {clean(line, 2500)}\n")

@@ -1,4 +1,4 @@
-"""What the throughput graph shows before the first run."""
+"""The menu of scenarios that the throughput graph shows before the first run."""
 
 from __future__ import annotations
 
@@ -10,20 +10,18 @@ _NAME_WIDTH, _COLUMNS = 16, 3
 
 
 def long_menu(state: UiState) -> str:
-    """A line for each scenario, and one for the other kinds of runs."""
     entries = [(row.scenario.key, row.scenario.name, describe_load(row.scenario)) for row in state.offered_rows]
     lines = [f"{key}  {fit(name, _NAME_WIDTH):<{_NAME_WIDTH}}  {about}" for key, name, about in entries]
     return _block([*lines, "   ".join(f"{key}  {name}" for key, name in other_runs(state))])
 
 
 def other_runs(state: UiState) -> list[tuple[str, str]]:
-    """(key, name) of what can be run besides a single scenario."""
+    """Return (key, name) of what can be run besides a single scenario."""
     names = {"suite": "all defaults", "drill": "drill", "capacity": "capacity", "workload": "workload"}
     return [(shown_key(action, state.keys), name) for action, name in names.items()]
 
 
 def short_menu(state: UiState, start_keys: str) -> str:
-    """Only the keys and names, in columns."""
     cells = [f"{row.scenario.key} {fit(row.scenario.name, _NAME_WIDTH):<{_NAME_WIDTH}}" for row in state.offered_rows]
     rows = [" ".join(cells[first : first + _COLUMNS]).rstrip() for first in range(0, len(cells), _COLUMNS)]
     return f"{start_keys} start a scenario\n{_block(rows)}"

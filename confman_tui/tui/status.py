@@ -1,5 +1,4 @@
-"""The texts at the top of the screen: whether writes succeed, who leads, what is running, and whether the generator
-is at its limit."""
+"""The pieces of the header's text: write status, leader, activity, load generator and cluster settings."""
 
 from __future__ import annotations
 
@@ -20,11 +19,11 @@ from confman_tui.tui.state import UiState
 from confman_tui.tui.text import Part, clean
 
 SCREEN_LAG_LIMIT_S = 0.1
-"""Delay of the screen's own loop from which the header says that the screen, not the cluster, is slow."""
+"""From this event-loop lag on, the header says that the TUI, not the cluster, is slow."""
 FRESH_S = 1.0
 """Writes count as succeeding if the last acknowledgement is younger than this."""
 _STILL_ACKED_S = 0.1
-"""The same while no leader is known."""
+"""Replaces `FRESH_S` while no leader is known."""
 
 _PHASE_WORDS = {
     Phase.STARTING: "starting the demo cluster",
@@ -51,7 +50,7 @@ _WORK_UNITS = {
 
 
 def writes(frame: Frame, look: Look) -> Part:
-    """Whether writes succeed now, based on acknowledged writes alone."""
+    """Return the badge that says whether writes succeed now, based on acknowledged writes alone."""
     state, now = frame.state, frame.now
     if state.open_window is not None:
         seconds = now - state.open_window.start
@@ -74,7 +73,7 @@ def writes(frame: Frame, look: Look) -> Part:
 
 
 def _reads(state: UiState, look: Look) -> Part | None:
-    """Whether the reads of a run succeed; None if nothing reads."""
+    """Return the badge that says whether a run's reads succeed, or None if nothing reads."""
     sample = state.sample
     if sample is None or not (sample.reads_ok or sample.reads_failed):
         return None
@@ -85,7 +84,7 @@ def _reads(state: UiState, look: Look) -> Part | None:
 
 
 def led(watched: Watched, frame: Frame, look: Look) -> Part:
-    """Whether a node leads now: the first fact of a screen that only watches."""
+    """Return the badge that says which node leads, for read-only monitoring."""
     view, state = watched.view, frame.state
     if view is None:
         return Part(" ○ polling the nodes ", look.pill(look.dim), 0)
@@ -104,7 +103,7 @@ def led(watched: Watched, frame: Frame, look: Look) -> Part:
 
 
 def elections(watched: Watched, look: Look) -> Part:
-    """How many elections there were, by cause, and for how long nobody led."""
+    """Return the number of elections by cause, and the longest time without a leader."""
     counts = {cause: count for cause, count in watched.elections.items() if count}
     many = sum(counts.values())
     causes = ", ".join(f"{count} {cause.words}" for cause, count in counts.items())
@@ -117,7 +116,6 @@ def elections(watched: Watched, look: Look) -> Part:
 
 
 def leadership(state: UiState, look: Look) -> Part:
-    """The leader, or why there is none."""
     view = state.view
     if view is None:
         return Part("")
@@ -130,13 +128,12 @@ def leadership(state: UiState, look: Look) -> Part:
 
 
 def stranger_words(stranger: str, state: UiState) -> str:
-    """``leader :7613 is not among --nodes``."""
     name = short_names((*state.names, stranger))[stranger]
     return f"leader {clean(name, 60)} is not among --nodes"
 
 
 def no_leader_reason(view: ClusterView, state: UiState) -> str:
-    """The cause of a missing leader, such as ``term 9, no quorum: :6200 and :6300 unreachable``."""
+    """Return a text like ``term 9, no quorum: :6200 and :6300 unreachable``."""
     if view.stranger is not None:
         return stranger_words(view.stranger, state)
     term = f"term {view.term}" if view.term is not None else "term unknown"
@@ -153,7 +150,7 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
 
 
 def activity(frame: Frame, look: Look, width: int) -> list[Part]:
-    """The present activity, with a progress bar if its end is known, and the key that stops it."""
+    """Return the present activity, with a progress bar if its end is known, and the key that stops it."""
     state = frame.state
     if frame.closing_since is not None:
         word = _PHASE_WORDS[state.phase] if state.phase is not Phase.IDLE else "stopping"
@@ -198,7 +195,6 @@ def activity(frame: Frame, look: Look, width: int) -> list[Part]:
 
 
 def _next(state: UiState, look: Look) -> list[Part]:
-    """The scenario that begins next."""
     if not state.waiting:
         return []
     following = f"next: {clean(state.waiting[0], 40)}"
@@ -243,10 +239,7 @@ def _run(frame: Frame, look: Look, width: int) -> list[Part]:
 
 
 def generator(frame: Frame, look: Look) -> list[Part]:
-    """The generator's state: a warning if this program, rather than the cluster, is the limit.
-
-    One second over a limit counts as busy; only a longer period makes it the limit, as in the run's verdict.
-    """
+    """Return the load generator's state: busy after one second over a limit, the bottleneck after longer."""
     sample: SecondSample | None = frame.state.sample
     limit = frame.state.limit
     if limit is not None:
@@ -272,12 +265,11 @@ def generator(frame: Frame, look: Look) -> list[Part]:
 
 
 def _busiest(sample: SecondSample) -> float:
-    """CPU of the busiest thread or worker that makes load, as a share of one core."""
+    """Return the CPU use of the busiest load thread or worker, as a share of one core."""
     return max(sample.engine_cpu, *sample.worker_cpu.values(), 0.0)
 
 
 def _short_reason(frame: Frame) -> str:
-    """The resource that is at its limit now, in a few words."""
     sample = frame.state.sample
     if sample is None:
         return ""
@@ -288,7 +280,6 @@ def _short_reason(frame: Frame) -> str:
 
 
 def watch(state: UiState, look: Look) -> list[Part]:
-    """How closely the cluster is watched."""
     mode = state.watch
     if mode is None:
         return []
@@ -299,7 +290,6 @@ def watch(state: UiState, look: Look) -> list[Part]:
 
 
 def replay(mark: ReplayMark, look: Look) -> Part:
-    """The mark of a replay, with its position and speed."""
     place = f"{numbers.minutes(mark.position_s)} of {numbers.minutes(mark.length_s)}"
     speed = f"{mark.speed:g} ×"
     glyph, word = ("■", "ended") if mark.ended else ("‖", f"paused, {speed}") if mark.paused else ("▶", speed)
@@ -311,7 +301,7 @@ def _nodes(count: int) -> str:
 
 
 def cluster(state: UiState, look: Look) -> list[Part]:
-    """The cluster, its data, and the settings of the next runs."""
+    """Return the cluster, its data, and the settings of the next runs."""
     config = state.config
     if config is None:
         return []

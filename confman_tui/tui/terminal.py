@@ -1,4 +1,4 @@
-"""What the terminal around the screen can do, beyond what Textual asks it: its colours, and its clipboard."""
+"""Handles the terminal's colours and clipboard where Textual's own detection falls short."""
 
 from __future__ import annotations
 
@@ -9,14 +9,13 @@ from collections.abc import MutableMapping
 from confman_tui.core.signs import LIMITED_TERMINALS
 
 _COPIES = (("tmux", "load-buffer", "-w", "-"), ("tmux", "load-buffer", "-"))
-"""Into the buffer of tmux, and into the clipboard of the terminal around it, which tmux from 3.2 on can reach."""
+"""Tried in order: ``-w`` also sets the outer terminal's clipboard, but needs tmux 3.2."""
 _WITHIN_S = 2.0
 
 
 def drop_misleading(environ: MutableMapping[str, str]) -> None:
-    """Remove variables that would give wrong colours: an empty ``NO_COLOR``, which means nothing (no-color.org), and a
-    ``COLORTERM`` of the terminal around GNU screen, which takes 24-bit colours for others. Also ``COLUMNS`` and
-    ``LINES``, which go stale when the window is resized, unless the terminal reports no size."""
+    """Remove an empty ``NO_COLOR`` (meaningless, see no-color.org), ``COLORTERM`` where 24-bit colours would be misread
+    (GNU screen), and ``COLUMNS`` and ``LINES``, which go stale, unless the terminal reports no size."""
     if not os.isatty(1) or all(os.get_terminal_size(1)):
         environ.pop("COLUMNS", None)
         environ.pop("LINES", None)
@@ -29,8 +28,7 @@ def drop_misleading(environ: MutableMapping[str, str]) -> None:
 
 
 def copied_by_tmux(text: str) -> bool:
-    """Give the text to the tmux around the screen, which by default drops what programs send for the clipboard. False
-    where there is none."""
+    """Copy through tmux, which by default drops clipboard escape codes; return False if that is not possible."""
     if not os.environ.get("TMUX"):
         return False
     try:
@@ -46,5 +44,5 @@ def copied_by_tmux(text: str) -> bool:
 
 
 def has_no_clipboard() -> bool:
-    """Whether the terminal is known to take nothing for a clipboard."""
+    """Return whether the terminal is known to ignore clipboard escape codes."""
     return os.environ.get("TERM") in LIMITED_TERMINALS or os.environ.get("TERM_PROGRAM") == "Apple_Terminal"

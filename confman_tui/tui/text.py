@@ -1,5 +1,4 @@
-"""Cleans text from outside and fits it to a width. Every string from nodes, files or workers passes through here before
-it is shown."""
+"""Cleans untrusted text (from nodes, files or workers) before it is shown, and fits text to a width."""
 
 from __future__ import annotations
 
@@ -13,7 +12,7 @@ from rich.cells import cell_len, set_cell_size
 from textual.content import Content
 
 MAX_CHARACTERS = 2_000
-"""Most characters of a text that are processed: a node that answers with 10 KB must not slow down the screen."""
+"""Longer texts are cut: a node that responds with 10 KB must not slow down the TUI."""
 
 ELLIPSIS = "…"
 
@@ -24,19 +23,15 @@ _SPACES = {"\n", "\r", "\t", "\v", "\f", "\u2028", "\u2029", "\u0085"}
 
 
 def clean(text: str, limit: int = MAX_CHARACTERS) -> str:
-    """``text`` as one line of printable characters.
-
-    Line breaks and tabs become spaces; C0 controls become their pictures (ESC is shown as ␛), other controls and
-    lone surrogates become U+FFFD; marks without a width of their own (bidirectional overrides, joiners, stacked
-    accents) are dropped, because a terminal and the screen's arithmetic would disagree on their width. Letters of
-    any script stay.
-    """
+    """Return ``text`` as one line of printable characters. Whitespace becomes spaces, C0 controls their symbols (␛),
+    other controls and lone surrogates U+FFFD. Zero-width marks are dropped, because the terminal and the layout would
+    disagree on their width. Letters of any script stay."""
     return _cleaned(text[: limit * 2], limit)
 
 
 @lru_cache(maxsize=512)
 def _cleaned(text: str, limit: int) -> str:
-    """The same few names and sentences are shown each second."""
+    """Do the work of `clean`; cached, because the same few texts are shown each second."""
     shown: list[str] = []
     for character in unicodedata.normalize("NFC", text):
         if character.isascii() and character.isprintable():
@@ -60,10 +55,7 @@ def _cleaned(text: str, limit: int) -> str:
 
 
 def fit(text: str, width: int) -> str:
-    """``text`` in at most ``width`` cells, cut after a whole word with an ellipsis.
-
-    Only a single word that is wider than that is cut in the middle.
-    """
+    """Cut ``text`` to ``width`` cells with an ellipsis, after a whole word unless the first word is too wide."""
     if cell_len(text) <= width:
         return text
     if width <= 1:
@@ -80,7 +72,7 @@ def fit(text: str, width: int) -> str:
 
 
 def wrap(text: str, width: int, most: int) -> list[str]:
-    """``text`` in at most ``most`` lines of ``width`` cells, broken between words; an ellipsis where cut."""
+    """Wrap ``text`` between words into at most ``max_lines`` lines, with an ellipsis where it is cut."""
     if width < 2 or most < 1:
         return []
     lines: list[str] = []
@@ -115,22 +107,18 @@ class Part:
     text: str
     style: str = ""
     rank: int = 0
-    """Pieces of the highest rank go first when the line is too narrow."""
+    """Pieces of the highest rank are dropped first when the line is too narrow."""
     short: str | None = None
-    """A shorter form, used before the piece is dropped."""
     short_rank: int | None = None
     """The rank at which ``short`` is used; by default ``rank``."""
 
     def next_rank(self, shortened: bool) -> int:
-        """The rank at which this piece is shortened or dropped next."""
+        """Return the rank at which this piece is next shortened or dropped."""
         return self.rank if shortened or not self.short or self.short_rank is None else self.short_rank
 
 
 def line(width: int, left: Sequence[Part], right: Sequence[Part] = (), gap: str = "  ") -> Content:
-    """One line of exactly ``width`` cells: ``left`` at its start, ``right`` at its end, whole pieces only.
-
-    While it is too wide, the piece of the highest rank (the last of them) is shortened, and if that was done, dropped.
-    """
+    """Lay out ``left`` and ``right`` in one line, shortening and then dropping the highest ranks until it fits."""
     pieces = [(part, side, False) for side, parts in enumerate((left, right)) for part in parts if part.text]
     while pieces:
         if _needed(pieces, gap) <= width:

@@ -46,15 +46,13 @@ _PARTIAL_UPDATE_NAMES = {
     Widget: ("_get_style", "_set_dirty", "_dirty_regions", "_exchange_repaint_regions", "_repaint_required"),
     Screen: ("_compositor_refresh", "_dirty_widgets"),
 }
-"""The methods and attributes of Textual that writing only the changed cells relies on."""
 TOO_LATE = (MountError, NoMatches, ScreenStackError)
-"""Errors of what is not on the screen."""
+"""What Textual raises for widgets that are mounted or queried while the app is closing."""
 
 
 @cache
 def _partial_updates_possible() -> bool:
-    """Return whether this Textual has all of `_PARTIAL_UPDATE_NAMES`. If not, its public ways are used, which write
-    four to six times the bytes."""
+    """Return whether Textual has all of `_PARTIAL_UPDATE_NAMES`; its public API writes 4 to 6 times the bytes."""
     for owner, names in _PARTIAL_UPDATE_NAMES.items():
         code = getattr(vars(owner).get("__init__"), "__code__", None)
         attributes = code.co_names if code is not None else ()
@@ -64,19 +62,13 @@ def _partial_updates_possible() -> bool:
 
 
 class CrashKeepingApp(App[int]):
-    """Keeps a defect's exception in ``crash``, and ends with `EXIT_CRASH` instead of Textual's traceback, which shows
-    the values of all variables and so perhaps an API key.
-
-    What finds no place any more when the app has already been told to end, is no defect. Textual 8.2 raises one of
-    `TOO_LATE` for it, also where it mounts widgets itself, such as notes and the content of a dialog.
-
-    Textual 8.2. Unnecessary with a public hook for exceptions that end the app.
-    """
+    """Stores an unexpected exception in ``crash`` and exits with `EXIT_CRASH`, because Textual's traceback shows all
+    variables, and so perhaps an API key. Unnecessary with a public hook for exceptions that end the app.
+    `SHUTDOWN_ERRORS` of a closing app are ignored: Textual 8.2 raises them even for its own toasts and dialogs."""
 
     crash: BaseException | None = None
 
     def get_driver_class(self) -> type[Driver]:
-        """What connects the app to a terminal."""
         return EnduringDriver
 
     def _handle_exception(self, error: Exception) -> None:
@@ -122,15 +114,11 @@ class ScreenUnderDialogs(Screen[ScreenResultType]):
 
 
 class OwnCells(Widget):
-    """A widget whose `render_line` gives the lines of its content as they are shown: its style sheet gives it neither
-    opacity nor tint nor hatch. So changed cells are taken from there, past Textual's general way."""
+    """A widget whose changed cells come straight from `render_line`; it must have no opacity, tint or hatch."""
 
     def styled(self, content: Content, base: VisualStyle) -> list[Segment]:
-        """A line of text in this widget's styles, without end.
-
-        Textual 8.2 resolves the names of a theme's colours in a private method only (`Widget._get_style`), and its way
-        to lay out text gives each run of cells a style of its own, which costs most of the time.
-        """
+        """Render one line of text in this widget's styles, without a line break. Textual 8.2 resolves theme colours
+        only in the private `Widget._get_style`, and its own text layout is slow."""
         parse = self._get_style if _partial_updates_possible() else self._parse_style_publicly
         return [Segment(text, _rich(base + style)) for text, style in content.render(base, "", parse)]
 
@@ -138,11 +126,7 @@ class OwnCells(Widget):
         return parse_style(style, self.app.theme_variables) if isinstance(style, str) else style
 
     def repaint(self, *regions: Region) -> None:
-        """Rewrite these cells with the screen's next update; (0, 0) is the first one of the content.
-
-        As `refresh`, but of Textual 8.2's three messages for each widget on the way to the screen there is one for all
-        widgets that change together.
-        """
+        """Repaint these content regions as `refresh` does, but with one message in all instead of three per widget."""
         if not _partial_updates_possible():
             Widget.refresh(self, *regions)
             return
@@ -151,8 +135,7 @@ class OwnCells(Widget):
         self.screen.check_idle()
 
     def forget_dirty_regions(self) -> None:
-        """Textual 8.2 clears these regions only in `Widget.render_line`, which a widget that caches its own lines
-        overrides. Unnecessary when Textual clears them after any rendering."""
+        """Clear the dirty regions: Textual 8.2 does so only in `Widget.render_line`, which subclasses override."""
         if _partial_updates_possible():
             self._dirty_regions.clear()
 
@@ -163,13 +146,11 @@ def _rich(style: VisualStyle) -> Style:
 
 
 def write_only_changes() -> bool:
-    """Let partial updates of the screen make and write the changed cells only; True when that is done, False when
-    Textual's inside is not as expected: the screen then costs more bytes and CPU time.
+    """Patch Textual's compositor to render and write changed cells only; return False if its internals differ.
 
     Textual 8.2 renders whole lines of all widgets that meet the rectangle around all changes
-    (`Compositor._render_chops`), divides them where any widget begins, and writes each changed span from its widget's
-    left edge on (`ChopsUpdate.render_segments`). Unnecessary when it asks each widget for its changed cells, and states
-    a colour only where it changes.
+    (`Compositor._render_chops`), and writes each changed span from its widget's left edge
+    (`ChopsUpdate.render_segments`). Unnecessary once it renders changed cells only and skips repeated colours.
     """
     if not _partial_updates_possible():
         return False
@@ -189,18 +170,16 @@ def write_only_changes() -> bool:
 
 
 class CellsUpdate(CompositorUpdate):
-    """Runs of cells, each with its line and column, in the order of the screen's lines."""
+    """A screen update made of (line, column, segments) runs, top to bottom."""
 
     def __init__(self, runs: list[tuple[int, int, list[Segment]]]) -> None:
         self.runs = runs
 
     @property
     def regions(self) -> list[Region]:
-        """Where they are."""
         return [Region(x, y, sum(run.cell_length for run in segments), 1) for y, x, segments in self.runs]
 
     def render_segments(self, console: Console) -> str:
-        """The terminal's text."""
         name = console.color_system
         writer = SegmentWriter(None if name is None else COLOR_SYSTEMS[name])
         for y, x, segments in self.runs:
@@ -210,7 +189,7 @@ class CellsUpdate(CompositorUpdate):
 
 
 def _changed_cells(compositor: Any, changes: list[Region]) -> Iterator[tuple[int, int, list[Segment]]]:
-    """(line, column, cells) of each part of a changed span that one widget shows."""
+    """Yield (line, column, cells) for each part of a changed span that one widget shows."""
     panes = [_Pane(widget, *place) for widget, place in compositor.visible_widgets.items()]
     for y, begin, end in compositor._regions_to_spans(changes):
         hidden = [(begin, end)]
@@ -231,7 +210,7 @@ def _changed_cells(compositor: Any, changes: list[Region]) -> Iterator[tuple[int
 
 
 class _Pane:
-    """What is seen of a widget."""
+    """The visible part of a widget."""
 
     def __init__(self, widget: Widget, region: Region, clip: Region) -> None:
         self.left, self.top, width, height = region.intersection(clip)
@@ -241,7 +220,7 @@ class _Pane:
 
     @cached_property
     def _content(self) -> Region:
-        """Where its own cells are; empty if it has none."""
+        """The region whose cells come straight from `render_line`; empty for other widgets."""
         return self._region.shrink(self._widget.styles.gutter) if isinstance(self._widget, OwnCells) else Region()
 
     @cached_property
@@ -249,7 +228,6 @@ class _Pane:
         return self._widget.get_line_filters(), self._widget.visual_style.background or BLACK
 
     def cells(self, y: int, left: int, right: int) -> list[Segment]:
-        """The cells of a line of the screen between two columns."""
         own = self._content
         if not (own.y <= y < own.bottom and own.x <= left and right <= own.right):
             x, top = self._region.offset
@@ -262,7 +240,7 @@ class _Pane:
 
 
 def _cut(line: Iterable[Segment], begin: int, end: int) -> list[Segment]:
-    """The cells between two columns. `Strip.crop` keeps what it makes for another time, which does not come here."""
+    """Return the cells between two columns. `Strip.crop` would cache results that are never reused."""
     cells = []
     at = 0
     for segment in line:
@@ -281,11 +259,7 @@ def _cut(line: Iterable[Segment], begin: int, end: int) -> list[Segment]:
 
 
 def shown_rows(app: App[Any]) -> list[Strip]:
-    """The rows of the screen as they would be on a terminal.
-
-    Textual 8.2 gives them to its driver only, and to a headless one not at all. Unnecessary with a public way to render
-    a screen other than as SVG.
-    """
+    """Return the screen's rows as a terminal would show them. Textual 8.2 offers this publicly only as SVG."""
     return app.screen._compositor.render_strips()
 
 
@@ -323,10 +297,7 @@ class _EnduringFile(io.TextIOBase):
 
 
 class PatientParser(XTermParser):
-    """Ends a paste whose end was lost on its way.
-
-    Textual 8.2 takes all keys for pasted text until the end comes. Unnecessary when a paste has a limit of time there.
-    """
+    """Ends a paste whose end marker was lost: Textual 8.2 would take all further keys for pasted text."""
 
     QUIET_S = 1.0
     """Seconds without input after which a paste is over."""
@@ -334,12 +305,11 @@ class PatientParser(XTermParser):
     def __init__(self, debug: bool = False) -> None:
         super().__init__(debug)
         self._last = ""
-        """The latest input, as much as the mark of a paste's beginning or end can need."""
+        """The latest input, long enough to contain a paste's start or end marker."""
         self._heard = 0.0
         self._pasting = False
 
     def feed(self, data: str) -> Iterable[Message]:
-        """Take what was typed or pasted."""
         self._heard = time.monotonic()
         self._last = self._last[-len(BRACKETED_PASTE_END) :] + data
         if (place := max(map(self._last.rfind, (BRACKETED_PASTE_START, BRACKETED_PASTE_END)))) >= 0:
@@ -347,18 +317,16 @@ class PatientParser(XTermParser):
         return super().feed(data)
 
     def tick(self) -> Iterable[Message]:
-        """Called ten times a second."""
         yield from super().tick()
         if self._pasting and time.monotonic() - self._heard > self.QUIET_S:
             yield from self.feed(BRACKETED_PASTE_END)
 
 
 class EnduringDriver(LinuxDriver):
-    """Textual's driver, changed so that the app ends when its terminal is gone, and goes on after any stop.
+    """Textual's driver, changed so that the app ends when its terminal is gone, and resumes after any stop.
 
-    Textual 8.2 writes on a thread with a bounded queue. An error there ends the thread, the queue fills up, and the
-    screen's loop waits for room in it for ever. After SIGSTOP it starts a second thread for keys beside the first one;
-    after SIGTSTP it leaves the screen empty. Unnecessary when Textual itself does both.
+    In Textual 8.2 a write error ends the writer thread, and the event loop then blocks for ever on its full queue.
+    After SIGSTOP it starts a second input thread; after SIGTSTP it leaves the screen empty.
     """
 
     def __init__(self, app: App[Any], **options: Any) -> None:

@@ -1,4 +1,4 @@
-"""Applies events to the screen's state."""
+"""Applies the session's events to the TUI's state."""
 
 from __future__ import annotations
 
@@ -52,14 +52,12 @@ MOST_ELECTIONS = 500
 
 
 def asked(state: UiState, names: Sequence[str]) -> None:
-    """These scenarios begin one after the other."""
     state.queue = [name for name in names if name in state.rows]
     state.batch = Batch(tuple(names))
     _mark_queued(state, names)
 
 
 def _mark_queued(state: UiState, names: Sequence[str]) -> None:
-    """The rows show that these scenarios were requested, until they begin."""
     for name in names:
         row = state.rows.get(name)
         if row is not None and row.status is not RowStatus.RUNNING:
@@ -67,13 +65,12 @@ def _mark_queued(state: UiState, names: Sequence[str]) -> None:
 
 
 def note_ended(state: UiState, name: str, ended: ScenarioResult | DrillEnded | Series) -> None:
-    """Keep a run's result in place of an earlier one with the same name."""
+    """Store a run's result, replacing an earlier result of the same name."""
     state.ended.pop(name, None)
     state.ended[name] = ended
 
 
 def _forget(state: UiState, names: Sequence[str]) -> None:
-    """These scenarios won't begin now."""
     for name in names:
         row = state.rows.get(name)
         if row is not None and row.status is RowStatus.QUEUED:
@@ -81,7 +78,7 @@ def _forget(state: UiState, names: Sequence[str]) -> None:
 
 
 def apply(state: UiState, event: Event, now: float) -> bool:
-    """Apply ``event`` to ``state``. True if it should be drawn at once, False for a gauge."""
+    """Apply ``event`` to ``state``; return True if it should be drawn at once, False for a gauge."""
     match event:
         case ClusterChanged(news) | ElectionMeasured(news) if state.watched is not None:
             state.watched.take(news)
@@ -185,7 +182,7 @@ def _change(state: UiState, event: Event) -> None:
 
 
 def _add_late(state: UiState, name: str, keys: Sequence[BrokenKey]) -> None:
-    """Add late phantoms to the result of their run, in its row and in its summary."""
+    """Add phantom writes that were found late to their run's result, in its row and in the summary."""
     together = tuple(result_with_late(one, keys) if one.name == name else one for one in state.batch.results)
     state.batch = replace(state.batch, results=together)
     for row in state.shown_rows:
@@ -199,7 +196,6 @@ def _add_late(state: UiState, name: str, keys: Sequence[BrokenKey]) -> None:
 
 
 def _change_run(state: UiState, event: Event) -> None:
-    """Apply an event about runs to the present run, its row and the waiting ones."""
     match event:
         case ScenarioStarted(name):
             state.running = name

@@ -1,4 +1,4 @@
-"""How a run ended: its mark, and its figures in one line, the verdict first."""
+"""Formats a run's verdict: its glyph, its style, and a line with the headline metrics."""
 
 from __future__ import annotations
 
@@ -15,24 +15,22 @@ _MARKS = {State.PASSED: "✓", State.FAILED: "✗", State.MARKED: "▲", State.N
 
 
 def mark(verdict: Verdict) -> str:
-    """``✓`` passed, ``✗`` failed, ``▲`` its figures say less, ``■`` stopped early."""
+    """Return ``✓`` passed, ``✗`` failed, ``▲`` warnings or inconclusive, ``■`` stopped or ``↑`` over limit."""
     return STOPPED if verdict.why in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _MARKS[verdict.state]
 
 
 def style(verdict: Verdict, look: Look) -> str:
-    """The style of the mark."""
     if verdict.state is State.FAILED:
         return f"bold {look.alarm}"
     return look.good if verdict.state is State.PASSED else f"bold {look.warn}"
 
 
 def parts(ended: ScenarioResult | DrillEnded | Series, name: str, look: Look) -> list[Part]:
-    """``✓ write-10u passed``, ``116.6 req/s``, …, ``0 of 1,758 acknowledged writes lost``; the verdict and what became
-    of the writes give way last."""
+    """Return the verdict and headline metrics as line parts; verdict and lost-write count are dropped last."""
     verdict = verdict_of(ended)
     head = " ".join(filter(None, (mark(verdict), clean(name), opening(verdict))))
     hit = not isinstance(ended, Series) and ended.stall is not None and ended.stall.users > 0
-    # a warning's reason gives way before write downtime and client stall do; a failure's reason never does
+    # a warning's reason is dropped before write downtime and client stall are; a failure's reason never is
     short = f"{mark(verdict)} {clean(name)} passed (warnings)" if hit and verdict.state is State.MARKED else ""
     found = [Part(head, style(verdict, look), 0, short, Topic.LOST_WRITES + 1)]
     for metric in headline_metrics(ended):
@@ -43,6 +41,6 @@ def parts(ended: ScenarioResult | DrillEnded | Series, name: str, look: Look) ->
 
 
 def sentence(ended: ScenarioResult | DrillEnded | Series) -> tuple[str, Tone]:
-    """The same in full, for the top of a dialog."""
+    """Return the verdict and headline metrics as one sentence with its tone, for the top of a dialog."""
     verdict = verdict_of(ended)
     return f"{mark(verdict)} {headline(ended)}", TONES[verdict.state]

@@ -1,1 +1,1 @@
-"""What is sent to a cluster."""
+"""What the benchmark sends besides Locust's requests: seed data, the write probe, registers, watches and leases."""

@@ -28,19 +28,17 @@ class KeySpace:
     """Six hex digits in every name. They differ between runs, so a delayed write can't change a later run's keys."""
     count: int
     listed: int = 0
-    """How many of them, the last ones, are in the namespace that ``list`` reads."""
+    """How many of the keys, the last ones, are in the namespace that ``list`` reads."""
 
     def name(self, number: int) -> str:
-        """The name of a key, without its namespace."""
         return f"item-{self.token}{number:06x}"
 
     def key(self, number: int) -> tuple[str, str]:
-        """The namespace and the name of a key."""
+        """Return a key's namespace and name."""
         in_list = number >= self.count - self.listed
         return self.namespaces.listed if in_list else self.namespaces.items, self.name(number)
 
     def contains(self, namespace: str, name: str) -> bool:
-        """Whether a key belongs to this run."""
         found = re.fullmatch(r"item-([0-9a-f]{6})([0-9a-f]{6})", name)
         return bool(
             namespace in self.namespaces and found and found[1] == self.token and int(found[2], 16) < self.count
@@ -48,14 +46,14 @@ class KeySpace:
 
 
 def weighted(choices: Sequence[_T], weights: Iterable[float]) -> Callable[[], _T]:
-    """A function that draws one of the choices, in logarithmic time."""
+    """Return a function that draws one of the choices by weight, in logarithmic time."""
     bounds = array("d", accumulate(weights))
     total, last = bounds[-1], len(bounds) - 1
     return lambda: choices[bisect(bounds, random.random() * total, 0, last)]
 
 
 def key_chooser(count: int, distribution: Distribution) -> Callable[[], int]:
-    """A function that draws a key's number. With a Zipfian distribution, key 0 is the most popular."""
+    """Return a function that draws a key's number. With a Zipfian distribution, key 0 is the most popular."""
     if distribution is Distribution.ZIPFIAN:
         return weighted(range(count), (rank**-ZIPF_EXPONENT for rank in range(1, count + 1)))
     return lambda: int(random.random() * count)

@@ -18,24 +18,23 @@ from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 MAX_IN_FLIGHT = 64
 SPARING_GAP_S = 0.5
-"""For nodes with a connection limit: the least time after a write that still hangs before the next one. Each occupies a
+"""The min time between a hanging write and the next write to a node with a connection limit. A write occupies its
 connection until the node finishes it, which may be long after its deadline."""
 
 _log = logging.getLogger(__name__)
 
 
 def key_prefix(run_id: str) -> str:
-    """The prefix of all keys of the probe with this id."""
     return f"key-{run_id}"
 
 
 def idle_key(run_id: str) -> str:
-    """The key that it overwrites while its writes are not recorded."""
+    """Return the key that the probe overwrites while its writes are not recorded."""
     return f"{key_prefix(run_id)}{0:06x}"
 
 
 class WriteClient(Protocol):
-    """What the probe needs from `ConfmanClient`."""
+    """What the probe needs from `ClusterClient`."""
 
     def attempt_put(
         self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2.0
@@ -68,23 +67,14 @@ class WriteProbe:
         clock: Clock = now,
         run_id: str | None = None,
     ) -> None:
-        """
-        Args:
-            client: sends the writes.
-            observer: gets each write, like all others.
-            last_started: when the last write of any source was started, such as `WriteStream.last_started`.
-            live_nodes: the nodes to try, in turn; all nodes if none is live.
-            probe_s: longest time without a started write, in seconds; 0 is off.
-            timeout_s: deadline of one write, in seconds.
-            max_in_flight: most writes in flight at one time.
-            hanging_gap_s: see `SPARING_GAP_S`.
-            booking: see the attribute.
-            clock: seconds since the epoch, the same clock as for other writes.
-            run_id: six hex digits, unique to this probe's keys; None: random ones.
+        """``probe_s`` of 0 turns the probe off, and ``timeout_s`` is the deadline of one write.
+
+        ``last_started`` returns when any source last started a write, on the same ``clock``. ``live_nodes`` returns the
+        nodes to try in turn, or all nodes if none is live. ``run_id`` is six hex digits that make the probe's keys
+        unique; None picks random digits. For ``hanging_gap_s``, see `HANGING_WRITE_GAP_S`.
         """
         self._probe_s = probe_s
         self._paced = asyncio.Event()
-        """Wakes the loop when the interval changes."""
         self.booking = booking
         """Whether each write gets its own key, so that it can be verified. Otherwise one key is overwritten, because
         ten new entries a second for hours would slow down the cluster's reads."""
@@ -108,27 +98,24 @@ class WriteProbe:
 
     @property
     def in_flight(self) -> int:
-        """Writes sent and not yet ended."""
         return len(self._in_flight)
 
     @property
     def key_prefix(self) -> str:
-        """The prefix of its keys, different from any other probe's."""
+        """The prefix of this probe's keys, which no other probe has."""
         return key_prefix(self._run_id)
 
     @property
     def idle_key(self) -> str:
-        """The key that is overwritten while writes are not recorded."""
         return idle_key(self._run_id)
 
     @property
     def sent(self) -> int:
-        """Writes sent so far."""
         return self._sent
 
     @property
     def probe_s(self) -> float:
-        """Longest time without a started write, in seconds; 0: it does not write."""
+        """The longest time without a started write; 0 if the probe is off."""
         return self._probe_s
 
     def set_interval(self, probe_s: float) -> None:
@@ -138,13 +125,13 @@ class WriteProbe:
             self._paced.set()
 
     def start(self) -> None:
-        """Begin; nothing happens when it runs already."""
+        """Start probing, unless the probe is already running."""
         if self._loop is None:
             self._loop = asyncio.get_running_loop().create_task(self._run(), name="write-probe")
             self._loop.add_done_callback(self._ended)
 
     async def stop(self) -> None:
-        """No further writes; waits for those in flight, for 3 s at most."""
+        """Stop probing, and wait at most 3 s for the writes in flight."""
         loop, self._loop = self._loop, None
         if loop is not None:
             loop.cancel()
@@ -185,8 +172,8 @@ class WriteProbe:
             self._send(self._next(nodes), at)
 
     def nudge(self, node: str) -> None:
-        """Write to this node at once, because it was just seen to lead. All users may still be waiting for the old
-        leader's answers, and the node's own turn may be two intervals away."""
+        """Write at once to a new leader: users may be stalled on the old one, and its turn may be two intervals
+        away."""
         if self._loop is not None and self._probe_s and len(self._in_flight) < self._max_in_flight:
             self._send(node, self._clock())
 
@@ -200,8 +187,8 @@ class WriteProbe:
         task.add_done_callback(self._ended)
 
     def _next(self, nodes: Sequence[str]) -> str:
-        """The next node. Nodes that still owe an answer are skipped if there are others: each such attempt would double
-        the time until a new leader is noticed."""
+        """Return the next node, preferably one without a write in flight: each write to a silent node would double the
+        time until a new leader is noticed."""
         waiting = set(self._in_flight.values())
         for _ in nodes:
             self._turn += 1

@@ -1,4 +1,4 @@
-"""Writes and reads registers during a run, in the observer's process. `judgement` analyses the reads afterwards."""
+"""Writes and reads registers during a run, in the observer's process. `checks.reads` analyses the reads."""
 
 from __future__ import annotations
 
@@ -19,23 +19,19 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 
 TIMEOUT_S = 2.0
-"""Deadline of one read or write, in seconds."""
 VALUE_BYTES = 256
-"""More bytes than a register's value ever has."""
 
 
 def register_key(run_id: str, number: int) -> str:
-    """The key of a register, with a prefix that is unique to the run."""
     return f"register-{run_id}-{number}"
 
 
 def register_value(run_id: str, value: int) -> str:
-    """The text that represents a value in a register."""
     return f"register {run_id} {value}"
 
 
 def value_in(run_id: str, text: str) -> int | None:
-    """The value in a text of `register_value`; None if the text is not one."""
+    """Return the number in a `register_value`, or None for any other text."""
     found = re.fullmatch(rf"(?a)register {re.escape(run_id)} ([1-9]\d{{0,8}})", text)
     return int(found[1]) if found else None
 
@@ -58,15 +54,9 @@ class RegisterWorkload:
         pace: RegisterPace,
         clock: Clock,
     ) -> None:
-        """
-        Args:
-            client: sends the requests.
-            nodes: base URLs of the nodes to read from.
-            writers_nodes: returns the nodes to try writing to, the best first; at least one.
-            report: gets each operation that has ended.
-            run_id: of the keys and values.
-            pace: how often.
-            clock: the program's clock, for the operations' times.
+        """``nodes`` are read; ``writers_nodes`` returns at least one node to write to, the best first.
+
+        ``report`` receives each finished operation.
         """
         self._client = client
         self._nodes = tuple(nodes)
@@ -77,37 +67,33 @@ class RegisterWorkload:
         self._clock = clock
         self._alert = False
         self._hurry = asyncio.Event()
-        """The pace has changed."""
         self._tasks: list[asyncio.Task[None]] = []
 
     @property
     def keys(self) -> tuple[str, ...]:
-        """The registers."""
         return tuple(register_key(self._run_id, number) for number in range(self._pace.registers))
 
     def set_alert(self, alert: bool) -> None:
-        """Set whether the watch is alert, in which case operations are more frequent."""
+        """Switch the higher rates that apply during fast polling on or off."""
         if alert != self._alert:
             self._alert = alert
             self._hurry.set()
             self._hurry = asyncio.Event()
 
     def start(self) -> None:
-        """Begin."""
         loop = asyncio.get_running_loop()
         self._tasks = [loop.create_task(self._write_and_read(), name="register-writer")]
         self._tasks += [loop.create_task(self._read_from(node), name=f"register-reader {node}") for node in self._nodes]
 
     async def stop(self) -> None:
-        """End the workload. Operations in flight are cancelled; such a write may have happened, and is reported as
-        unknown."""
+        """Cancel the operations in flight. A cancelled write is reported as indeterminate."""
         tasks, self._tasks = self._tasks, []
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
 
     async def _paced(self, per_s: float, due: float) -> float:
-        """Sleep until ``due`` or a change of the pace; returns when the next operation is due."""
+        """Sleep until ``due`` or a change of pace, and return when the next operation is due."""
         loop = asyncio.get_running_loop()
         hurry = self._hurry
         with contextlib.suppress(TimeoutError):

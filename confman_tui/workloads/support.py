@@ -16,7 +16,7 @@ from confman_tui.systems.streams import STREAMS
 def check_workload(
     name: str, workload: Workload, system: System, payload_bytes: int, payload_kind: PayloadKind
 ) -> None:
-    """Raise UsageError, naming the scenario and the operation or field. Sends nothing."""
+    """Raise UsageError, naming the operation or field, if the system can't run the workload. Sends nothing."""
     for kind in workload.mix:
         if not supports(system, kind):
             offered = ", ".join(other for other in OperationKind if supports(system, other))

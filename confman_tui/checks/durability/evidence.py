@@ -1,4 +1,4 @@
-"""When the violated writes were acknowledged, by which node, and around which fault."""
+"""Evidence for durability violations: when the writes were acknowledged, by which node, and around which fault."""
 
 from __future__ import annotations
 
@@ -32,13 +32,12 @@ class Violations:
         self._seconds: dict[tuple[Breach, str, int], _Period] = {}
 
     def add(self, breach: Breach, write: Operation) -> None:
-        """Count a write."""
         at = write.end
         second = self._seconds.setdefault((breach, write.node, int(at)), _Period(at, at, breach, write.node))
         second.first, second.last, second.count = min(second.first, at), max(second.last, at), second.count + 1
 
     def evidence(self, history: RunHistory) -> Evidence:
-        """A sentence and a bar for each of the first periods, and a bar for the fault nearest to each."""
+        """Return a sentence and a bar for each of the first periods, and a bar for the fault nearest to each."""
         periods, notes, bars = self._periods(), list[str](), list[Bar]()
         for one in periods[:_MOST_PERIODS]:
             what = f"{one.count:,} {one.breach}"
@@ -63,7 +62,7 @@ class Violations:
 
 
 def _nearest_cause(period: _Period, history: RunHistory) -> Bar | None:
-    """The injected fault closest to the period's end or, in a run without any, the closest loss of a leader."""
+    """Return the fault closest to the period's end or, in a run without faults, the closest loss of a leader."""
     causes = []
     for place, fault in enumerate(history.faults):
         undone = (one.at for one in history.faults[place:] if one.node == fault.node and one.kind not in HURTING)

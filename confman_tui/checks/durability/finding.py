@@ -11,7 +11,6 @@ CHECK = "durability"
 
 
 def durability_finding(v: Verification) -> Finding:
-    """What the read-back of a run's writes shows."""
     nodes = f" from {v.nodes_read} of {v.nodes} node{'s' * (v.nodes != 1)}" * bool(v.nodes)
     rejected = f", {v.refused:,} rejected" * (v.refused > 0 and v.checked > v.acknowledged)
     keys = " keys" * (v.judged and 1 < v.checked < v.acknowledged)  # overwrites share a key
@@ -38,7 +37,6 @@ def durability_finding(v: Verification) -> Finding:
 
 
 def broken_words(v: Verification) -> str:
-    """The violations, the worst first."""
     found = [
         (v.lost, "acknowledged write", " lost"),
         (v.diverged, "acknowledged write", " different on a node for good"),

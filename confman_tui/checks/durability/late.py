@@ -1,7 +1,7 @@
-"""Keeps refused writes and reads them once more: one that appears after its run was verified is also a phantom.
+"""Finds late phantoms: refused writes that appear on the cluster after their run was verified.
 
-A certainly refused write can't have happened, which verification checks at the end of its run. It may still arrive
-later, so it is read again before its data is removed, at the latest at the program's end.
+Verification checks at the end of a run that no refused write was applied. Such a write may still arrive later, so it is
+read again before its data is removed, at the latest when the program ends.
 """
 
 from __future__ import annotations
@@ -27,25 +27,23 @@ class LateReading:
     """The result of reading the refused writes once more."""
 
     total: int = 0
-    """Number of writes to read."""
     read: int = 0
-    """Number of writes that were read."""
     found: dict[str, list[BrokenKey]] = field(default_factory=dict)
     """The late phantoms of each run."""
 
 
 class LateWrites:
-    """The refused writes of all runs so far."""
+    """Collects the refused writes of all runs, to read them once more."""
 
     def __init__(self) -> None:
         self._log = OperationLog()
         self._known: set[str] = set()
-        """``namespace/key`` of phantoms that were already counted."""
+        """As ``namespace/key``."""
         self._payload_bytes = self._entries = 1
         self.unread = 0
-        """Number of writes that were not read once more yet."""
+        """The number of writes that have not been read again yet."""
         self.last_ended = 0.0
-        """When the last of them ended, on the program's clock."""
+        """When the last refused write ended, on the program's clock."""
 
     def __len__(self) -> int:
         return self._log.count()
@@ -53,14 +51,10 @@ class LateWrites:
     async def take_in(
         self, run: str, log: OperationLog, payload_bytes: int, entries_before: int, phantoms: Collection[str]
     ) -> None:
-        """Keep the refused writes of a run. Their values must all be different.
+        """Add a run's refused writes, whose values must all differ.
 
-        Args:
-            run: its name, unique among those whose results differ.
-            log: its writes.
-            payload_bytes: size of its values.
-            entries_before: entries of the cluster before it.
-            phantoms: ``namespace/key`` of those already known to exist.
+        The name ``run`` must be unique among runs with separate results. ``entries_before`` is the cluster's key count
+        before the run. ``phantoms`` has the ``namespace/key`` of the phantoms that are already known.
         """
         self._known |= set(phantoms)
         self._payload_bytes = max(self._payload_bytes, payload_bytes)
@@ -82,15 +76,7 @@ class LateWrites:
         stop: asyncio.Event,
         reading: LateReading,
     ) -> None:
-        """Read all of them once more from every node that answers.
-
-        Args:
-            client: sends the reads.
-            nodes: base URLs of the nodes that answer.
-            configured: base URLs of all nodes.
-            stop: set to end early.
-            reading: gets the results as they are found.
-        """
+        """Read all refused writes again from the responding ``nodes``, and fill in ``reading`` as results arrive."""
         reading.total = self._log.count()
         reader = NodeReader(client, nodes, self._payload_bytes, stop)
         others = self._entries // max(1, len(self._log.namespaces))

@@ -1,7 +1,6 @@
-"""Reads the keys of recorded writes from the nodes, by listing or one by one, whichever is cheaper, and notes their
-digests.
+"""Reads the digests of written keys from the nodes, by listing or key by key, whichever is cheaper.
 
-A node that stays unreadable is given up; a stop ends all reading soon.
+A node that stays unreadable is dropped, and a stop ends all reading soon.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ from confman_tui.history.operation import NO_VALUE
 from confman_tui.history.write_outcome import value_digest
 
 CONCURRENCY = 8
-"""Most requests for single keys at one time, over all nodes."""
+"""Max concurrent requests for single keys, over all nodes."""
 LISTING_BYTES = 256_000_000
 """Larger namespaces are read key by key, because a node builds a listing in memory."""
 BLOB_BYTES = 65536
@@ -29,7 +28,6 @@ BLOB_BYTES = 65536
 LISTED_PER_READ = 20
 """Reading one entry costs the cluster about as much as this many in a listing."""
 REPORT_EVERY = 50
-"""Number of the first node's keys between two progress reports."""
 PAUSES_S = (0.25, 0.5, 1.0)
 """Seconds before the second, third and each further attempt."""
 
@@ -38,13 +36,12 @@ _T = TypeVar("_T")
 
 
 class Reader(Protocol):
-    """What `NodeReader` needs from `ConfmanClient`."""
+    """What `NodeReader` needs from `ClusterClient`."""
 
-    def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]:
-        """All entries of a namespace, one after another."""
+    def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]: ...
 
     def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[Entry | None]:
-        """One entry, or None; an error if its value has more than ``value_bytes`` bytes."""
+        """Return an entry, or None if it is absent. Raises an error if its value exceeds ``value_bytes``."""
 
 
 class _GivenUpError(Exception):
@@ -52,14 +49,13 @@ class _GivenUpError(Exception):
 
 
 class NodeReader:
-    """Reads from the nodes that were not given up."""
+    """Reads keys from the nodes with retries, and drops the nodes that keep failing."""
 
     def __init__(self, client: Reader, nodes: Sequence[str], payload_bytes: int, stop: asyncio.Event) -> None:
         """``payload_bytes``, the size of the values, affects the choice between listing and single reads."""
         self.nodes = list(nodes)
-        """The nodes that were not given up."""
         self.given_up: dict[str, str] = {}
-        """The others, with the reason in words."""
+        """The reason for each dropped node."""
         self._client = client
         self._payload = payload_bytes
         self._stop = stop
@@ -73,13 +69,12 @@ class NodeReader:
         return self._stop.is_set() or not self.nodes
 
     async def all(self, reads: Iterable[Awaitable[None]]) -> None:
-        """Run these; after a stop, work without an answer is soon cancelled."""
+        """Run the reads concurrently; after a stop, pending reads are soon cancelled."""
         with suppress(StoppedError):
             await unless_stopped(asyncio.gather(*reads), self._stop)
 
     async def read(self, work: Slice, node: str, keys: Collection[str]) -> None:
-        """Read the keys from one node and note their digests; incomplete if the node is given up or reading is
-        stopped."""
+        """Read the keys from one node into ``work.seen``; incomplete if the node is dropped or reading is stopped."""
         entries, seen = work.entries, work.seen.setdefault(node, {})
         bulk = entries * self._payload <= LISTING_BYTES and self._payload < BLOB_BYTES
         bulk = bulk and not getattr(self._client, "key_by_key", False)
@@ -94,7 +89,7 @@ class NodeReader:
             return
 
     async def _list(self, work: Slice, node: str, keys: Collection[str], seen: dict[str, int]) -> set[str]:
-        """Notes the keys found in one node's listing, and returns the missing ones. Ends early after a stop."""
+        """Record the digests of the keys in a node's listing, and return the missing keys. Ends early after a stop."""
         absent, found = set(keys), 0
         async with aclosing(self._client.each_entry(node, work.namespace)) as entries:
             async for entry in entries:
@@ -111,7 +106,6 @@ class NodeReader:
         return absent
 
     async def _walk(self, work: Slice, node: str, left: Iterator[str], seen: dict[str, int]) -> None:
-        """One of several concurrent tasks that read keys one by one."""
         for key in left:
             async with self._turns:
                 entry = await self._try(node, partial(self._client.get_entry, node, work.namespace, key, self._payload))
@@ -120,7 +114,6 @@ class NodeReader:
                 self.on_found(len(seen))
 
     async def _try(self, node: str, read: Callable[[], Awaitable[_T]]) -> _T:
-        """Reads, and repeats after errors; gives up the node if they persist."""
         for attempt in range(_ATTEMPTS):
             if self._stop.is_set() or node not in self.nodes:
                 raise _GivenUpError

@@ -1,4 +1,4 @@
-"""What the nodes returned for each key, as operations of the log, and the durability check repeated from them."""
+"""Logs what the nodes returned for each key, and repeats the durability check from such a log."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ BEHIND, HEALED = 1, 2
 def read_back_operations(
     namespace: str, key: str, values: Mapping[str, int], behind: Collection[str], healed: bool, at: float
 ) -> Iterator[Operation]:
-    """The value of a key on each node. Nodes that agree share one operation, with their URLs joined by blanks."""
+    """Yield a key's value on each node. Nodes that agree share one operation, with their URLs joined by spaces."""
     nodes: dict[tuple[int, int], list[str]] = {}
     for node, value in values.items():
         nodes.setdefault((value, BEHIND * (node in behind) | HEALED * healed), []).append(node)
@@ -30,7 +30,7 @@ def read_back_operations(
 
 
 def read_back_keys(log: OperationLog) -> Iterator[tuple[Demand, list[Operation]]]:
-    """For each key that was read back: what its writes require, and the reads."""
+    """Yield the expectation and the reads of each key that was read back."""
     for namespace in log.namespaces:
         writes: dict[str, list[Operation]] = {}
         for write in log.writes(namespace):
@@ -41,8 +41,8 @@ def read_back_keys(log: OperationLog) -> Iterator[tuple[Demand, list[Operation]]
 
 
 def verify_again(log: OperationLog, recorded: Verification, violations: Violations) -> Verification:
-    """Count everything again from a complete log. ``recorded`` gives only what the log can't know: which nodes and
-    keys could not be read, and phantoms that appeared after the run was saved."""
+    """Repeat the verification from a complete log. ``recorded`` supplies only what the log lacks: the nodes and keys
+    that could not be read, and phantoms that appeared after the run was saved."""
     counts = VerificationCounts([""] * recorded.nodes, violations=violations)
     for wanted, reads in read_back_keys(log):
         shown = {node: wanted.see(read.value) for read in reads for node in read.node.split()}

@@ -21,7 +21,7 @@ _LEAST_WAIT_S = 2.0
 
 
 class ReplicaReader:
-    """A `Reader`. A local read does not wait for the node to catch up, so `catch_up` comes first."""
+    """An `EntryReader` for each member's local data. Call `catch_up` first, because local reads don't wait."""
 
     def __init__(self, client: ConfmanClient) -> None:
         self._client = client
@@ -29,7 +29,7 @@ class ReplicaReader:
         self._local: set[str] = set()
 
     async def catch_up(self, nodes: Sequence[str], wait_s: float, stop: asyncio.Event) -> tuple[UnreadNode, ...]:
-        """Wait until the nodes have applied all that is committed now; returns those that have not."""
+        """Wait until the nodes have applied all that is committed now, and return the nodes that have not."""
         system = self._client.system
         if not isinstance(system, ForwardsReads):
             return ()
@@ -63,9 +63,7 @@ class ReplicaReader:
             return None
 
     def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]:
-        """See `Reader`."""
         return self._client.each_entry(node, namespace, local=node in self._local)
 
     def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[Entry | None]:
-        """See `Reader`."""
         return self._client.get_entry(node, namespace, key, value_bytes, local=node in self._local)

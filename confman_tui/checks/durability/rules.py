@@ -1,19 +1,16 @@
-"""The rules of verification: what a recorded write requires, and what the nodes' answers prove about it. Pure.
+"""The rules of verification: what a recorded write requires, and what the nodes' responses prove about it. Pure.
 
-Raft commits and acknowledges a write once it is stored on a majority of the *configured* nodes (Ongaro,
-Ousterhout: In Search of an Understandable Consensus Algorithm, 5.3 and 5.4): so a majority refers to those, not to the
-nodes that could be read. With n configured nodes and a majority of m = n // 2 + 1 of them, let g nodes have the value
-of an acknowledged write, and let b nodes that have caught up lack it (no value, or another one). The write is
+Raft acknowledges a write once it is stored on a majority of the *configured* nodes (Ongaro, Ousterhout: In Search of an
+Understandable Consensus Algorithm, 5.3 and 5.4), not of the nodes that could be read. Let m be that majority, g the
+nodes that have an acknowledged write's value, and b the caught-up nodes that have no value or another one.
 
-- lost when b >= m: a majority lacks it, whatever the unread nodes have, and can elect a leader without it.
-- diverged when 0 < b < m: a node that is in step with the leader still lacks it, so the difference is permanent. It may
-  still be lost, because the unread nodes may lack it, too.
-- not caught up when b = 0 and only nodes that are behind lack it: they may still get it.
-- kept when b = 0 and g >= m: a majority has it.
-- unproven when b = 0 and g < m: the unread nodes decide.
+The write is *lost* if b >= m: a majority can elect a leader without it, whatever the unread nodes have. It has
+*diverged* if 0 < b < m: a node in step with the leader lacks it, so the difference is permanent, and the unread nodes
+may lack it too. With b = 0, it is *not caught up* if lagging nodes lack it, which may still get it; otherwise it is
+*kept* if g >= m, and *unproven* if g < m.
 
-This also holds if only few nodes were read, so lost, diverged and phantom writes always count, while *kept* needs a
-majority. For a node that is behind, a missing write proves nothing, but a present one does.
+So lost, diverged and phantom writes count however few nodes were read, while *kept* needs a majority. On a lagging node
+a missing write proves nothing, but a present write does.
 """
 
 from __future__ import annotations
@@ -46,18 +43,17 @@ class KeyState(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Demand:
-    """All writes of one key, usually just one.
+    """The values that a key may have, given all writes to it (usually one).
 
-    A key that was written once must have the value if the write was acknowledged, may have it if the outcome is
-    unknown, and must not have it if the write was certainly refused. A key that was written more than once must have
-    the value of an acknowledged write that no later acknowledged one (started after its end) replaced, or that of a
-    write with unknown outcome, which may have happened at any time. These are the linearizable histories of a register,
-    except for the order of concurrent writes. A delete is a write of `NO_VALUE`.
+    A key written once must have the value if the write was acknowledged, may have it if the write is indeterminate, and
+    must not have it if the write was refused. A key written more than once must have the value of an acknowledged write
+    that no later acknowledged write (started after its end) replaced, or of an indeterminate write, which may have
+    happened at any time. These are the linearizable histories of a register, except for the order of concurrent writes.
+    A delete is a write of `NO_VALUE`.
     """
 
     outcome: WriteOutcome
-    """The outcome under which the key is counted: acknowledged if any write was, else unknown if any is, else
-    refused."""
+    """How the key is counted: acknowledged if any write was, else indeterminate if any is, else refused."""
     allowed: tuple[int, ...]
     """Digests of allowed values."""
     forbidden: tuple[int, ...]
@@ -67,15 +63,14 @@ class Demand:
 
     @property
     def must_exist(self) -> bool:
-        """Whether a value is required."""
         return self.outcome is WriteOutcome.ACKNOWLEDGED
 
     def violated_by(self, digest: int) -> bool:
-        """Whether the value is missing or wrong. Reading again may show the right one, since a follower may lag."""
+        """Return whether a required value is missing or wrong. A lagging follower may still correct that."""
         return self.must_exist and digest not in self.allowed
 
     def see(self, digest: int | None) -> KeyState:
-        """The state shown by a read; ``digest`` None or `NO_VALUE`: the key does not exist."""
+        """Return the state that a read shows; a ``digest`` of None or `NO_VALUE` means that the key is absent."""
         if (NO_VALUE if digest is None else digest) in self.allowed:
             return KeyState.GOOD
         if digest in self.forbidden:
@@ -86,7 +81,6 @@ class Demand:
 
 
 def demand(writes: Iterable[Operation]) -> Demand:
-    """Combine the requirements of all writes of one key."""
     every = tuple(writes)
     acknowledged = [write for write in every if write.outcome is WriteOutcome.ACKNOWLEDGED]
     latest_start = max((write.start for write in acknowledged), default=0.0)
@@ -100,7 +94,7 @@ def demand(writes: Iterable[Operation]) -> Demand:
 
 
 class Fate(Enum):
-    """What the nodes' answers prove about an acknowledged write; see above."""
+    """What the nodes' responses prove about an acknowledged write; see the module's docstring."""
 
     KEPT = "kept"
     LOST = "lost"
@@ -110,13 +104,7 @@ class Fate(Enum):
 
 
 def fate_of(nodes: int, shown: Mapping[str, KeyState], behind: Collection[str] = ()) -> Fate:
-    """Judge an acknowledged write.
-
-    Args:
-        nodes: how many are configured.
-        shown: its state on each node that was read.
-        behind: the nodes among them that have not caught up.
-    """
+    """Classify an acknowledged write by its state on the nodes that were read; ``nodes`` are configured in all."""
     good = list(shown.values()).count(KeyState.GOOD)
     if good == len(shown):  # the usual case, which must be fast for a million keys
         return Fate.KEPT if good >= quorum_of(nodes) else Fate.UNPROVEN
@@ -127,7 +115,7 @@ def fate_of(nodes: int, shown: Mapping[str, KeyState], behind: Collection[str] =
 
 
 BROKEN_KEPT = 1000
-"""Most broken promises that are kept with their keys."""
+"""At most this many violations are listed with their keys."""
 
 _WORDS = {
     KeyState.GOOD: "as written",
@@ -147,7 +135,7 @@ def broken_key(
     shown: Mapping[str, KeyState],
     behind: Collection[str] = (),
 ) -> BrokenKey:
-    """A broken promise, with the key's state on each configured node in words."""
+    """Describe a violation, with the key's state on each configured node."""
     holds = {}
     for node in configured:
         words = _WORDS[shown[node]] if node in shown else "not read"
@@ -158,10 +146,9 @@ def broken_key(
 
 @dataclass(slots=True)
 class VerificationCounts:
-    """The results so far."""
+    """The running counts of a verification."""
 
     configured: Sequence[str]
-    """Base URLs of all nodes that the cluster has."""
     checked: int = 0
     lost: int = 0
     diverged: int = 0
@@ -172,11 +159,12 @@ class VerificationCounts:
     phantom: int = 0
     broken: list[BrokenKey] = field(default_factory=list)
     phantoms: set[str] = field(default_factory=set)
-    """``namespace/key`` of each phantom."""
+    """As ``namespace/key``."""
     violations: Violations = field(default_factory=Violations)
 
     def filled_in(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:
-        """A result with these counts. ``outcomes``: the numbers of acknowledged, failed and indeterminate writes."""
+        """Return ``verification`` with these counts. ``outcomes`` counts acknowledged, failed and indeterminate
+        writes."""
         names = ("checked", "lost", "diverged", "stale", "not_caught_up", "unproven", "recovered", "phantom")
         counts = {name: getattr(self, name) for name in names}
         counts.update(zip(("acknowledged", "refused", "unknown"), outcomes, strict=True))
@@ -192,16 +180,10 @@ class VerificationCounts:
         *,
         healed: bool = False,
     ) -> Fate | None:
-        """Take one key's state on the nodes that could be read, at least one. Returns the verdict if a write to it was
-        acknowledged.
+        """Count one key by its last state on each node that was read (at least one).
 
-        Args:
-            namespace: the key's namespace.
-            key: the key.
-            wanted: the requirements of its writes.
-            shown: its last state on each node.
-            behind: nodes that have not caught up.
-            healed: whether it was missing or wrong on a node at first.
+        ``behind`` are the lagging nodes; ``healed`` says that the key was wrong on a node at first. Returns None unless
+        a write to the key was acknowledged.
         """
         self.checked += 1
         states = shown.values()

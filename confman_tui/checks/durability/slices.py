@@ -18,18 +18,17 @@ from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
 SLICE_KEYS = 40_000
-"""Most keys of a slice, which take some 40 MB. A larger namespace is listed once per slice."""
+"""This many keys take some 40 MB. A larger namespace is listed once per slice."""
 _RECENT = 256
 """How many of a key's latest writes are searched for replaced ones."""
 CHUNK = 500
-"""Number of keys after which to yield to the event loop."""
 
 
 _T = TypeVar("_T")
 
 
 async def paced(items: Iterable[_T]) -> AsyncGenerator[_T, None]:
-    """The items, with a turn for the event loop now and then."""
+    """Yield the items, and let the event loop run after every `ITEMS_PER_YIELD`."""
     for number, item in enumerate(items):
         if number % CHUNK == 0:
             await asyncio.sleep(0)
@@ -38,7 +37,7 @@ async def paced(items: Iterable[_T]) -> AsyncGenerator[_T, None]:
 
 @dataclass(frozen=True, slots=True)
 class Slice:
-    """Keys of one namespace that are read together, with their requirements and what was read."""
+    """Keys of one namespace that are read together, with their expected and their read values."""
 
     namespace: str
     entries: int
@@ -48,17 +47,15 @@ class Slice:
     """The latest digests, by node and key."""
 
     def shown(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
-        """The key's digest on those of the nodes from which it was read."""
+        """Return the key's digest on each of these nodes from which it was read."""
         return {node: self.seen[node][key] for node in nodes if key in self.seen.get(node, ())}
 
     def wrong(self, node: str) -> list[str]:
-        """The keys that are missing or wrong on a node."""
         return [key for key, digest in self.seen.get(node, {}).items() if self.demands[key].violated_by(digest)]
 
 
 def choose(log: OperationLog, sample: int) -> dict[str, set[int]]:
-    """Positions of the chosen writes in each namespace: reservoir sampling, one reservoir for acknowledged writes and
-    one for the others."""
+    """Return sampled write positions by namespace, from one reservoir of acknowledged writes and one of the rest."""
     chance = random.Random()
     reservoirs: tuple[list[tuple[str, int]], list[tuple[str, int]]] = ([], [])
     met = [0, 0]
@@ -80,8 +77,8 @@ def choose(log: OperationLog, sample: int) -> dict[str, set[int]]:
 async def slices_of(
     log: OperationLog, namespace: str, positions: Collection[int] | None, others: int
 ) -> AsyncGenerator[Slice, None]:
-    """The requirements of one namespace's writes, in slices of at most `SLICE_KEYS` keys, because millions at once
-    would need gigabytes. All writes of one key are in the same slice."""
+    """Yield a namespace's expectations in slices of at most `MAX_SLICE_KEYS` keys; millions at once would need
+    gigabytes. All writes of one key are in the same slice."""
     several, repeats = await _written_again(log, namespace)
     work = Slice(namespace, others + log.count(namespace) - repeats)
     chosen = None
@@ -99,7 +96,7 @@ async def slices_of(
 
 
 async def _written_again(log: OperationLog, namespace: str) -> tuple[dict[str, list[Operation]], int]:
-    """The writes that still matter of each key that may have been written twice, and how many writes repeat a key.
+    """Return the still relevant writes of each key that may have been written twice, and the number of repeats.
 
     Runs usually write each key once, so a set of all keys would take hundreds of bytes per key to find nothing. A
     bitmap of the keys' hashes, with 32 bits per write, finds the same keys, and some 3 % of the others by chance.

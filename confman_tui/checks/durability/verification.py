@@ -1,9 +1,8 @@
 """Verifies after a run that every acknowledged write is still on every node.
 
-All writes are read from all nodes that answer. A missing or wrong one is read again until it is correct, its node has
-been in step with the cluster for 5 s and still differs, or its node is no longer waited for.
-`confman_tui.checks.durability.rules` decides what that proves. A write with unknown outcome counts as recovered if any
-node has it; a certainly refused one is then a phantom.
+All writes are read from all responding nodes. A missing or wrong key is read again until it is correct, its node has
+been caught up for 5 s and still differs, or the node is no longer waited for. `confman_tui.checks.durability.rules`
+decides what that proves. An indeterminate write that any node has counts as recovered, a refused write as a phantom.
 """
 
 from __future__ import annotations
@@ -31,18 +30,16 @@ REREAD_S = 5.0
 
 
 class Standing(Protocol):
-    """Whether a node is in step with the cluster now."""
+    """Tells whether a node has caught up with the cluster."""
 
     def why_behind(self, node: str) -> str:
-        """Why it has not caught up with the cluster, in words; empty if it has (ready, naming the leader, in its
-        term)."""
+        """Return why the node lags; empty if it is ready, names the leader and is in the leader's term."""
 
-    def worth_waiting(self, node: str) -> bool:
-        """Whether to wait for a node that is behind."""
+    def worth_waiting(self, node: str) -> bool: ...
 
 
 class _AllInStep:
-    """The standing of every node if the nodes are not watched."""
+    """The status to use when the nodes are not monitored."""
 
     def why_behind(self, node: str) -> str:
         return ""
@@ -70,27 +67,17 @@ async def verify(
     phantoms: set[str] | None = None,
     violations: Violations | None = None,
 ) -> Verification:
-    """Read the recorded writes back and compare them. To be called after waiting for nodes that are behind, and before
-    any of the keys is removed.
+    """Read the logged writes back from ``nodes``, compare them, and add the reads to ``log``.
 
-    Args:
-        client: sends the reads. A namespace is listed, or read key by key if only few of its keys are needed, if the
-            listing would exceed 256 MB, or if its values are blobs.
-        log: the run's writes; gets what was read.
-        nodes: base URLs of the nodes to read.
-        mode: ``all`` writes; a ``sample``; or ``off``.
-        sample: with mode ``sample``, how many acknowledged writes, and at most how many others, are chosen at random.
-        payload_bytes: size of the values, for the choice above.
-        entries_before: entries of the cluster beside the logged ones, for the choice above.
-        progress: called with the number of checked keys and their total.
-        stop: set to end early with partial results.
-        reread_s: how long a node must be in step for a difference to be permanent, in seconds.
-        wait_s: how long to wait at most for nodes that fall behind during verification, in seconds.
-        clock: measures the duration.
-        without: the other configured nodes, with the reason why they are not read.
-        standing: returns a node's standing; None: all nodes are in step.
-        phantoms: gets ``namespace/key`` of each phantom.
-        violations: gets each violated write.
+    Call this after waiting for lagging nodes, and before removing any key. Mode ``sample`` picks ``sample``
+    acknowledged writes at random, and at most as many others. ``stop`` ends early with partial results.
+
+    A namespace is listed unless few of its keys are needed, the listing would exceed 256 MB, or its values are blobs;
+    ``payload_bytes`` and ``entries_before`` (the cluster's unlogged keys) inform that choice.
+
+    A difference is permanent once its node has been caught up for ``reread_s``. Nodes that fall behind meanwhile get up
+    to ``wait_s``; without ``catch_up_status`` all count as caught up. ``without`` lists the other configured nodes.
+    ``phantoms`` receives each phantom's ``namespace/key``, and ``violations`` each violated write.
     """
     begun = clock()
     counts, by_probe = log.outcomes(), log.outcomes(PROBE_NAMESPACE)[0]
@@ -146,9 +133,9 @@ class _ReadBack:
         self._amiss: dict[str, Slice] = {}
         """By namespace, the keys that were missing or wrong on a node and will be read again."""
         self._first: dict[tuple[str, str], list[str]] = {}
-        """For each of them, those nodes."""
+        """For each mismatched key, the nodes on which it was wrong at first."""
         self._late: dict[str, str] = {}
-        """Nodes with missing writes while they were behind, with the reason why they were."""
+        """The nodes that lacked writes while they lagged, with the reason for the lag."""
         self._reported = 0
         reader.on_found = lambda found: self._report(self._done + found)
 
@@ -157,7 +144,7 @@ class _ReadBack:
         return self.counts.checked + len(self._first)
 
     async def check_all(self, log: OperationLog, chosen: Mapping[str, Collection[int]] | None, others: int) -> None:
-        """Reads the writes of all namespaces, or only those at the chosen positions."""
+        """Check the writes of all namespaces, or only those at the chosen positions."""
         for namespace in log.namespaces:
             if self._reader.over:
                 return
@@ -170,7 +157,7 @@ class _ReadBack:
                         return
 
     async def check(self, work: Slice) -> None:
-        """Reads one slice from all nodes and counts the correct keys; the others are left for `settle`."""
+        """Read one slice from all nodes and count the correct keys; the rest wait for `settle`."""
         reader = self._reader
         await reader.all(reader.read(work, node, work.demands) for node in reader.nodes)
         async for key, demand in paced(work.demands.items()):
@@ -190,9 +177,10 @@ class _ReadBack:
             await self.settle()
 
     async def settle(self) -> None:
-        """Reads all missing or wrong keys again and counts them. This is done for all slices together, so that a node
-        that lags in hundreds of namespaces does not cost 5 s for each. Keys that were not read again because of a stop
-        are not counted."""
+        """Read all missing or wrong keys again and count them, except those that a stop left unread.
+
+        All slices are rechecked together, so that a node that lags in hundreds of namespaces does not cost 5 s each.
+        """
         amiss, firsts, self._amiss, self._first = self._amiss, self._first, {}, {}
         late = await self._read_again(amiss.values())
         async for (namespace, key), first in paced(firsts.items()):
@@ -217,9 +205,10 @@ class _ReadBack:
         self.counts.count(work.namespace, key, demand, shown, behind, healed=healed)
 
     async def _read_again(self, amiss: Collection[Slice]) -> dict[str, str] | None:
-        """Repeats the reads, with growing pauses, until all keys are correct or their nodes are settled: in step for 5
-        s without interruption, or behind and no longer waited for. Returns the nodes that are behind, with the reason;
-        None if it was stopped before."""
+        """Reread with back-off until each node is correct, has been caught up for 5 s, or is no longer waited for.
+
+        Returns the lagging nodes with their reasons, or None after a stop.
+        """
         loop, reader, pauses = asyncio.get_running_loop(), self._reader, iter(PAUSES_S)
         until = loop.time() + self._reread_s + self._wait_s
         since: dict[str, float] = {}
@@ -246,16 +235,15 @@ class _ReadBack:
         return None
 
     def _report(self, done: int) -> None:
-        """Report progress, which never decreases, though a key that one node has shown may still wait for the
-        others."""
+        """Report progress that never decreases, although a key read from one node may still wait for the others."""
         self._reported = max(self._reported, min(done, self.total))
         self._progress(self._reported, self.total)
 
-    # -- what came of it
+    # -- results
 
     @property
     def without(self) -> tuple[UnreadNode, ...]:
-        """The nodes whose answers don't count: left out, not caught up, or unreadable."""
+        """The nodes that don't count: left out, not caught up, or unreadable."""
         given_up = self._reader.given_up.items()
         return (
             *self._without,
@@ -264,7 +252,7 @@ class _ReadBack:
         )
 
     def result(self, outcomes: tuple[int, int, int], seconds: float) -> Verification:
-        """The result. ``outcomes``: numbers of acknowledged, refused and unknown writes in the log."""
+        """Build the result. ``outcomes`` counts the log's acknowledged, refused and indeterminate writes."""
         counts, nodes = self.counts, len(self.counts.configured)
         read = nodes - len(self.without) if counts.checked else 0
         found = Verification(seconds=seconds, without=self.without, unread=self._unread, nodes_read=read, nodes=nodes)
@@ -276,7 +264,6 @@ class _ReadBack:
         return max(0, self.total - self.counts.checked) if self._reader.over else 0
 
     def _notes(self, found: Verification) -> list[str]:
-        """Remarks for the user besides the counts."""
         notes, reader = list[str](), self._reader
         names = short_names(self.counts.configured)
         if not found.acknowledged:

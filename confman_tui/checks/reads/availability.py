@@ -1,7 +1,7 @@
-"""How long each node did not serve reads while the cluster as a whole did. Pure: times are arguments.
+"""Measures how long each node did not serve reads while another node did. Pure: times are arguments.
 
-The evidence comes from the reads of registers and the polls: a node that refuses connections, or does not answer for as
-long as a reader waits, serves nothing. Only reads show whether a node that answers polls serves reads too.
+The evidence comes from register reads and polls. A node serves nothing if it refuses connections, or is silent for a
+reader's timeout. Only reads show whether a node that responds to polls serves reads too.
 """
 
 from __future__ import annotations
@@ -29,23 +29,22 @@ class NodeAvailability:
     """How one node served reads in a run."""
 
     node: str
-    """Base URL."""
     unserved_s: float
-    """How long it refused reads or did not answer them while another node served them."""
+    """How long the node refused or ignored reads while another node served them."""
     times: int
-    """The number of periods this was spread over."""
+    """The number of separate periods in `unserved_s`."""
     basis: Basis
     reads_failed: int = 0
-    """The run's own reads that were sent to it and failed, whatever the other nodes did."""
+    """The load's own reads that failed on this node, whatever the other nodes did."""
 
 
 @dataclass(slots=True)
 class _Asker:
-    """One client that sends a node one request after another."""
+    """Tracks the periods in which one client's consecutive requests to a node failed."""
 
     failing_since: float | None = None
     refused: bool = False
-    """Whether a failure since then was more than silence."""
+    """Whether any failure of the current period was an error rather than a timeout."""
     stretches: list[Stretch] = field(default_factory=list)
 
     def failed(self, sent: float, *, refused: bool) -> None:
@@ -58,7 +57,6 @@ class _Asker:
         self.failing_since = None
 
     def until(self, end: float, patience_s: float) -> list[Stretch]:
-        """All periods, including one that still lasts."""
         return [*self.stretches, *self._open(end, patience_s)]
 
     def _open(self, end: float, patience_s: float) -> list[Stretch]:
@@ -70,25 +68,18 @@ class ReadAvailability:
     """Collects the results of a run's reads and polls. All methods belong to one thread."""
 
     def __init__(self, nodes: Sequence[str], patience_s: float) -> None:
-        """
-        Args:
-            nodes: the configured nodes.
-            patience_s: how long a reader waits for an answer.
-        """
         self._nodes = tuple(nodes)
         self._patience_s = patience_s
         self._polls: dict[str, _Asker] = defaultdict(_Asker)
         self._readers: dict[str, dict[int, _Asker]] = defaultdict(lambda: defaultdict(_Asker))
 
     def polled(self, poll: Poll) -> None:
-        """A poll ended."""
         if poll.kind is PollKind.ANSWER:
             self._polls[poll.node].served(poll.answered, self._patience_s)
         else:
             self._polls[poll.node].failed(poll.sent, refused=poll.kind is not PollKind.TIMEOUT)
 
     def read(self, read: Operation) -> None:
-        """A read of a register ended."""
         reader = self._readers[read.node][read.client]
         if not read.ok:
             reader.failed(read.start, refused=True)
@@ -96,13 +87,8 @@ class ReadAvailability:
             reader.served(read.end, 0.0)
 
     def between(self, start: float, end: float, basis: Basis) -> tuple[NodeAvailability, ...]:
-        """How each node served reads during a period.
-
-        Args:
-            start: the period's beginning.
-            end: its end.
-            basis: `Basis.READS` if registers were read from all nodes the whole time.
-        """
+        """Return each node's availability in a period. Pass `Basis.READS` if all nodes' registers were read
+        throughout."""
         without = {node: _joined(self._unserved(node, end), start, end) for node in self._nodes}
         nowhere = [(start, end)]
         for stretches in without.values():
@@ -120,7 +106,6 @@ class ReadAvailability:
 
 
 def _joined(stretches: Iterable[Stretch], start: float, end: float) -> list[Stretch]:
-    """The same periods in order, cut to the bounds, with overlapping ones joined."""
     joined: list[Stretch] = []
     for since, until in sorted((max(since, start), min(until, end)) for since, until in stretches):
         if until <= since:
@@ -133,7 +118,6 @@ def _joined(stretches: Iterable[Stretch], start: float, end: float) -> list[Stre
 
 
 def _common(some: Iterable[Stretch], others: Sequence[Stretch]) -> list[Stretch]:
-    """The intersection of both."""
     pairs = ((max(a, c), min(b, d)) for a, b in some for c, d in others)
     return [(since, until) for since, until in pairs if since < until]
 

@@ -1,4 +1,4 @@
-"""The few operations around one that no order explains."""
+"""Evidence for a linearizability violation: the few operations around the one that no order explains."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def _value_text(value: int) -> str:
 def unexplained(
     culprit: Operation, operations: Sequence[Operation], value_text: Callable[[int], str] = _value_text
 ) -> Evidence:
-    """Show the culprit with the last write of the value that it saw, what came just before, and concurrent writes."""
+    """Show the culprit, the last write of the value that it saw, the preceding operations, and concurrent writes."""
 
     def label(one: Operation) -> str:
         expected = f"{value_text(one.revision)}→" if one.kind is Kind.CAS else ""

@@ -17,7 +17,7 @@ from confman_tui.systems.interface import Facts
 CHECK = "reads"
 UNKNOWN_PROMISE = (None, "whether the system promises linearizable reads is not known")
 MOST_READS = 250_000
-"""Most reads of a run that are checked, enough for some hours."""
+"""Enough for a run of some hours."""
 
 
 def read_promise(facts: Facts, consistency: str) -> tuple[bool | None, str]:
@@ -59,7 +59,7 @@ def check_reads(
 
 
 def reads_finding(v: ReadsVerdict, *, strict: bool = False) -> Finding:
-    """A violation is a warning in the verdict. Only ``strict`` makes it a failure."""
+    """Return the finding. A violation is a warning in the verdict, and a failure only if ``strict``."""
     parts = [f"{v.stale:,} of {v.reads:,} reads stale"]
     if v.stale:
         nodes = short_names(tuple(v.stale_by_node))
@@ -86,12 +86,12 @@ def reads_finding(v: ReadsVerdict, *, strict: bool = False) -> Finding:
 
 
 def age_words(age_s: float | None, uncertainty_s: float) -> str:
-    """``0.45 ± 0.01 s``."""
+    """Format an age like ``0.45 ± 0.01 s``."""
     return "" if age_s is None else f"{age_s:.2f} ± {max(0.01, uncertainty_s):.2f} s"
 
 
 def stale_words(stale: StaleRead, node: str) -> str:
-    """Describe a read that broke a guarantee; ``node``: the name of the node that answered."""
+    """Describe a read that violated a guarantee; ``node`` is the name of the node that responded."""
     if Promise.WRITTEN in stale.broke:
         return f"{node} returned a value that was never written"
     whose = "this" if stale.fault is not None and stale.fault.node == stale.node else "another"

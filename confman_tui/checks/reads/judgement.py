@@ -1,19 +1,15 @@
-"""Judges reads of registers: which were stale and by how much, and whether an order of all operations explains them.
-Pure.
+"""Checks register reads for three separate guarantees, because clusters differ in what they promise. Pure.
 
-Three questions are answered separately, since clusters give different guarantees:
+*Linearizability*: one order of all operations, true to their times, explains each read. Each register is checked by
+itself, which is equivalent to checking all together (Herlihy, Wing: locality).
 
-- *Linearizable*: is there one order of all operations, true to their times, that explains each read
-  (`linearizability`)? Checked for each register separately, which is equivalent to checking all together (Herlihy,
-  Wing: locality).
-- *Stale*: a read gave a value although a later write had been acknowledged before the read was sent. Its age is how
-  long the value had been overwritten when the read was sent. The overwriting happened between the later write's start
-  and its acknowledgement, so the age is uncertain by half of that time.
-- Promises to one client (Terry and others: Session Guarantees for Weakly Consistent Replicated Data, 1994): *read your
-  writes*, the writer reads nothing older than its last acknowledged write; *monotonic reads*, a client reads nothing
-  older than it has read.
+*Freshness*: a read is stale if a later write had been acknowledged before the read was sent. Its age is how long the
+value had been overwritten by then, uncertain by half the duration of the overwriting write. An indeterminate write may
+take effect after later writes, so its value never counts as stale.
 
-A write with an unknown outcome may take effect after later ones, so its value never counts as stale.
+*Session guarantees* (Terry and others: Session Guarantees for Weakly Consistent Replicated Data, 1994): the writer
+reads nothing older than its last acknowledged write (read your writes), and no client reads anything older than it has
+read before (monotonic reads).
 """
 
 from __future__ import annotations
@@ -32,7 +28,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.fault_kinds import HURTING
 
 LEAST_READS = 20
-"""Least answered reads of a register for a verdict."""
+"""With fewer successful reads, a register's check is inconclusive."""
 MOST_LISTED = 1000
 AFTER_FAULT_S, AFTER_OWN_FAULT_S = 5.0, 60.0
 """How long after its end a fault is blamed for a stale read, from another node and from the faulty one: Confman may
@@ -40,38 +36,37 @@ take half a minute to catch up."""
 
 
 class Promise(StrEnum):
-    """The guarantee that a read broke."""
+    """A guarantee that a read can violate."""
 
     FRESH = "fresh"
-    """It gave a value that had been overwritten."""
+    """A read returns no value that had already been overwritten."""
     READ_YOUR_WRITES = "read your writes"
     MONOTONIC = "monotonic reads"
     WRITTEN = "written"
-    """It gave a value that was never written, or not written yet."""
+    """A read returns only values that have been written."""
 
 
 @dataclass(frozen=True, slots=True)
 class StaleRead:
-    """A read that broke a guarantee."""
+    """A read that violated a guarantee."""
 
     key: str
     client: str
     node: str
     at: float
-    """When it was sent."""
+    """When the read was sent."""
     value: int
     newest: int
     """The newest value that had been acknowledged, or read by this client, by then."""
     broke: tuple[Promise, ...]
-    """At least one."""
+    """The violated guarantees, at least one."""
     age_s: float | None = None
-    """For how long the value had been overwritten when it was asked for, ± ``uncertainty_s``; None where that is not
-    what it broke."""
+    """How long the value had been overwritten when the read was sent, ± ``uncertainty_s``; None if not stale."""
     uncertainty_s: float = 0.0
     fault: Fault | None = None
-    """The fault, caused by this program, that was in force then or shortly before; None: there was none."""
+    """The injected fault that was active during the read or shortly before, if any."""
     ready: bool = True
-    """Whether the node was ready when it was last polled before."""
+    """Whether the node was ready at the last poll before the read."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,11 +74,11 @@ class ReadsVerdict:
     """The verdict on a run's reads of registers."""
 
     reads: int = 0
-    """Reads with a valid answer."""
+    """Reads with a valid response."""
     refused: int = 0
-    """Reads without one: no answer, or the node said that it does not serve."""
+    """Failed reads: no response, or the node said that it does not serve."""
     writes: int = 0
-    """Acknowledged ones."""
+    """Acknowledged writes."""
     registers: int = 0
     linearizable: bool | None = None
     """Whether an order of all operations explains every read; None: the search gave up, or there were too few reads."""
@@ -99,20 +94,18 @@ class ReadsVerdict:
     wrong: int = 0
     """Reads that gave a value that had not been written by then."""
     broken: tuple[StaleRead, ...] = ()
-    """Each of them, in order of time (the first 1,000)."""
+    """The first 1,000 reads that violated a guarantee, in time order."""
     enough: bool = False
-    """Whether each register was read often enough and all operations were kept: only then, finding no stale read means
-    that there was none."""
+    """Whether each register was read often enough and no operation was dropped, so that 0 stale reads is reliable."""
     note: str = ""
-    """Why there is no verdict, or only a partial one, in words."""
+    """Why the check is inconclusive or partial."""
     promised: bool | None = None
     """Whether the system promises that these reads are linearizable; None: not known."""
     promise: str = ""
-    """The same as a sentence, with the reason."""
+    """`promised` as a sentence, with the reason."""
 
     @property
     def judged(self) -> bool:
-        """Whether there is a verdict."""
         return self.linearizable is not None
 
     @property
@@ -130,7 +123,7 @@ def judge(
     most_steps: int = MOST_STEPS,
     on_unexplained: Callable[[Operation], None] = lambda read: None,
 ) -> ReadsVerdict:
-    """Check all registers. The writes of each come in the order of sending; ``most_steps`` is for all together."""
+    """Check all registers. Each register's writes must be in sending order; ``max_steps`` is shared by all."""
     broken: list[StaleRead] = []
     verdicts: list[bool | None] = []
     few = 0
@@ -204,7 +197,7 @@ class Register:
     """The state of one register: its writes so far, and what its readers have read."""
 
     def __init__(self, *, live: bool = False) -> None:
-        """``live``: the run goes on. What is larger than all values so far is that of a write that has not ended."""
+        """With ``live``, the run is still going on, and a value above all known ones belongs to a write in flight."""
         self._live = live
         self._largest = 0
         self._by_value: dict[int, Operation] = {}
@@ -214,15 +207,15 @@ class Register:
         """The largest value that each client has read."""
 
     def add(self, write: Operation) -> None:
-        """A write has ended; they come in their order."""
+        """Add a finished write. Writes must be added in order."""
         self._by_value[write.value] = write
         self._largest = write.value
         if write.outcome is WriteOutcome.ACKNOWLEDGED:
             self._kept.append(write)
 
     def broken_by(self, read: Operation, faults: Sequence[Fault]) -> StaleRead | None:
-        """The guarantee that a read broke, or None. Reads of one client must come in order, each after the writes that
-        ended before it began."""
+        """Return the read's violations, or None. A client's reads must come in order, each after the writes that ended
+        before it began."""
         client, overwriting, seen = reader_name(read), None, 0
         broke = [Promise.WRITTEN]
         if self._may_be(read):
@@ -243,19 +236,19 @@ class Register:
         return replace(stale, fault=_fault_behind(read, faults), ready=read.revision != NOT_READY)
 
     def _overwritten_by(self, value: int, before: float) -> Operation | None:
-        """The write that certainly replaced this value, acknowledged before this moment."""
+        """Return the write that certainly replaced this value and was acknowledged before ``before``, if any."""
         if not self._is_settled(value):
             return None
         place = bisect_right(self._kept, value, key=lambda write: write.value)
         return self._kept[place] if place < len(self._kept) and self._kept[place].end < before else None
 
     def _is_settled(self, value: int) -> bool:
-        """Whether the value can't reappear after later ones: its write's outcome is known, or it was never written."""
+        """Return whether the value can't reappear after later values: it was acknowledged, or never written."""
         write = self._by_value.get(value)
         return write is None or write.outcome is WriteOutcome.ACKNOWLEDGED
 
     def _may_be(self, read: Operation) -> bool:
-        """Whether its value can have been written before the read ended."""
+        """Return whether the read's value can have been written before the read ended."""
         if read.value == GARBAGE:
             return False
         if read.value == 0:
@@ -267,7 +260,7 @@ class Register:
 
 
 def _fault_behind(read: Operation, faults: Sequence[Fault]) -> Fault | None:
-    """The fault that was in force at a read or had just ended, preferably one of the node that responded."""
+    """Return the fault that was active at a read or had just ended, preferring a fault of the read's node."""
     latest: dict[str, Fault] = {}
     for fault in faults:
         if fault.kind in HURTING and fault.at <= read.start:

@@ -57,11 +57,11 @@ class Codec:
         self._to_json = {field: (field.name, to_values[field.name]) for field in descriptor.fields}
 
     def encode(self, body: bytes) -> bytes:
-        """The message for a JSON body. Raises KeyError for a field that the table lacks, instead of dropping it."""
+        """Convert a JSON body to protobuf. An unknown field raises KeyError instead of being dropped."""
         return self._class(**self._arguments(msgspec.json.decode(body))).SerializeToString()
 
     def decode(self, message: bytes) -> dict[str, Any]:
-        """A message's fields, for `to_json`. Raises MalformedError."""
+        """Decode a protobuf message into fields for `to_json`, or raise MalformedError."""
         try:
             return self._values(self._class.FromString(message))
         except (DecodeError, UnicodeError):
@@ -99,7 +99,7 @@ for _name in MESSAGES:
 
 
 def whole_fields(data: bytearray) -> int:
-    """How many of the first bytes of a message are complete fields, which can be decoded without the rest."""
+    """Return the length of the message's leading complete fields, which can be decoded without the rest."""
     end = 0
     try:
         while True:

@@ -20,7 +20,7 @@ PREFIX: Final = Struct(">BI")
 """Before each message: whether it is compressed, and its length."""
 MAX_HEADER_BYTES: Final = 32 * 1024
 MAX_CONTROL_FRAMES: Final = 10_000
-"""Limit of frames in a row that bring a call no further."""
+"""Limit on consecutive frames that make no progress on a call."""
 LAST_STREAM_ID: Final = 2**31 - 1
 RECEIVE_WINDOW: Final = 2**30
 """So large that only TCP slows a server down."""
@@ -39,18 +39,18 @@ _SETTING: Final = Struct(">HI")
 
 _BANDWIDTH_PING: Final = bytes((2, 4, 16, 16, 9, 14, 7, 7))
 _CALLS_PER_BANDWIDTH_PING: Final = 32
-"""grpc-go pings after each request to estimate the bandwidth, unless a ping is outstanding. Clients that multiplex
-share that cost among many calls; here the acknowledgement is held back instead. Other pings are answered at once."""
+"""grpc-go pings after each request to estimate the bandwidth, unless a ping is outstanding. Delaying that
+acknowledgement spreads the cost over many calls. Other pings are acknowledged at once."""
 
 
 class Status(NamedTuple):
     """How the server ended a call."""
 
     code: int
-    """gRPC's; 0 is success."""
+    """The gRPC status code; 0 is success."""
     message: str = ""
     http_status: int = 200
-    """Anything else comes from a proxy, or from a server without gRPC."""
+    """Any other value comes from a proxy, or from a server without gRPC."""
 
 
 _OK: Final = Status(0)
@@ -58,7 +58,7 @@ _UNKNOWN: Final = 2
 
 
 def request_headers(secure: bool, authority: str, path: str, metadata: Iterable[tuple[str, str]] = ()) -> bytes:
-    """The header block of a call, valid on any connection. hpack's encoder is avoided since it logs the token."""
+    """Encode a call's header block, valid on any connection. hpack's encoder is avoided: it logs the token."""
     fields = (
         *((":method", "POST"), (":scheme", "https" if secure else "http"), (":path", path), (":authority", authority)),
         *(("content-type", "application/grpc"), ("te", "trailers"), *metadata),
@@ -124,17 +124,16 @@ class Channel:
     """
 
     def __init__(self, limit: int) -> None:
-        """``limit``: the most response bytes that it holds."""
+        """Create a channel that buffers at most ``limit`` response bytes."""
         self.ready = False
         """Whether the server's settings have arrived. Before that, no request has left."""
         self.status: Status | None = _OK
-        """Of the latest call; None while it is in progress."""
+        """The latest call's status; None while the call is in progress."""
         self.headers: Mapping[bytes, bytes] = {}
         self.body = bytearray()
         """Response messages that have not been taken, each behind its `PREFIX`."""
         self._limit = limit
         self._received = b""
-        """An incomplete frame."""
         self._stream = -1
         self._closing = False
         self._unsent: bytes | memoryview = b""
@@ -142,7 +141,7 @@ class Channel:
         self._initial_window = self._connection_window = self._stream_window = _DEFAULT_WINDOW
         self._frame_bytes = _DEFAULT_FRAME_BYTES
         self._consumed = self._stream_consumed = 0
-        """Of our receive windows."""
+        """Bytes used of our receive windows."""
         self._open_block: tuple[int, int, bytes] | None = None
         """Flags, stream and bytes of a header block that is being continued."""
         self._control_frames = 0
@@ -150,7 +149,6 @@ class Channel:
 
     @staticmethod
     def preface() -> bytes:
-        """The first bytes of a connection."""
         settings = ((_HEADER_TABLE_SIZE, 0), (_ENABLE_PUSH, 0), (_INITIAL_WINDOW_SIZE, RECEIVE_WINDOW))
         return (
             b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
@@ -160,7 +158,6 @@ class Channel:
 
     @property
     def reusable(self) -> bool:
-        """Whether a call can start."""
         return self.ready and self.status is not None and not self._closing and self._stream < LAST_STREAM_ID
 
     def start(self, headers: bytes, message: bytes, *, keep_open: bool = False) -> bytes:
@@ -203,7 +200,7 @@ class Channel:
         return b"".join(frames)
 
     def take_message(self) -> bytes | None:
-        """The next response message, if it is complete."""
+        """Remove and return the next response message; None if it is incomplete."""
         body = self.body
         if len(body) >= PREFIX.size:
             compressed, size = PREFIX.unpack_from(body)
@@ -252,7 +249,6 @@ class Channel:
         return out + self._send_more() if self._unsent else out
 
     def _is_current(self, stream: int) -> bool:
-        """Whether a frame belongs to the call in progress, and not to one that has ended."""
         if stream == self._stream:
             return self.status is None
         if stream > self._stream or not stream & 1:
@@ -316,7 +312,7 @@ class Channel:
         return out
 
     def _on_control(self, kind: int, flags: int, stream: int, payload: bytes) -> bytes:
-        """Frames of unknown types are ignored, as the RFC demands."""
+        """Handle a control frame. Unknown types are ignored, as the RFC demands."""
         if len(payload) != _FIXED_LENGTHS.get(kind, len(payload)) or (kind == _GOAWAY and len(payload) < 8):
             raise MalformedError("a frame of the wrong length")
         if kind in (_PUSH_PROMISE, _CONTINUATION) or (stream and kind in (_SETTINGS, _PING, _GOAWAY)):

@@ -43,7 +43,7 @@ class Route:
         self.decode = CODECS[f"{method.messages}Response"].decode
 
     def response(self, channel: Channel) -> tuple[int, bytes]:
-        """HTTP status and body for a call that has ended. Raises MalformedError."""
+        """Return the HTTP status and body for a call that has ended, or raise MalformedError."""
         status = channel.status
         assert status is not None
         if status.http_status != 200:
@@ -58,7 +58,7 @@ class Route:
         return 200, to_json(self.decode(message))
 
     def lines(self, channel: Channel) -> bytes:
-        """The new messages of a streaming call, and the error that ended it. Raises MalformedError."""
+        """Return a streaming call's new messages and final error as JSON lines, or raise MalformedError."""
         lines = [b'{"result":%b}\n' % to_json(self.decode(message)) for message in iter(channel.take_message, None)]
         if channel.status is not None and channel.status.code:
             lines.append(b'{"error":%b}\n' % _error(channel.status))
@@ -77,11 +77,10 @@ class LongRange:
         self._compressed, self._left = PREFIX.unpack_from(channel.body)
         del channel.body[: PREFIX.size]
         self._others: dict[str, object] = {}
-        """The fields besides the list that have not been written."""
         self._in_list = False
 
     def more(self, channel: Channel) -> bytes:
-        """The next part of the JSON body, which ends with the call. Raises MalformedError."""
+        """Return the next part of the JSON body, or raise MalformedError."""
         size = whole_fields(channel.body)
         self._left -= size
         fields = self._decode(bytes(channel.body[:size]))

@@ -23,8 +23,6 @@ LONG_BYTES: Final = MB
 
 
 class _Connection(asyncio.Protocol):
-    """One connection, with one call at a time."""
-
     _transport: asyncio.Transport
 
     def __init__(self) -> None:
@@ -59,7 +57,7 @@ class _Connection(asyncio.Protocol):
             self._transport.write(data)
 
     async def progress(self) -> None:
-        """Wait until something has arrived since the last call. A failure is raised only after what preceded it."""
+        """Wait for new data. A failure is raised only after the data that preceded it was consumed."""
         if not self._changed.is_set():
             if self.failure is not None:
                 raise self.failure
@@ -76,7 +74,7 @@ class _Connection(asyncio.Protocol):
 
 @contextmanager
 def _httpx_errors() -> Iterator[None]:
-    """Raise what the other transports do, for `confman_tui.clients.http_failures`."""
+    """Convert gRPC errors to httpx's, which `confman_tui.clients.http_failures` classifies."""
     try:
         yield
     except (InterruptedCallError, OSError) as error:
@@ -86,8 +84,6 @@ def _httpx_errors() -> Iterator[None]:
 
 
 class _Body(httpx.AsyncByteStream):
-    """The response to a call that is still in progress."""
-
     def __init__(self, connection: _Connection, more: Callable[[Channel], bytes], release: Callable[[], None]) -> None:
         self._connection, self._more, self._release = connection, more, release
 
@@ -107,17 +103,15 @@ class _Body(httpx.AsyncByteStream):
 
 
 class GrpcTransport(LightTransport):
-    """Paths outside etcd's API, such as ``/metrics``, still go over HTTP/1.1."""
+    """Sends requests for etcd's API over gRPC, and others, such as ``/metrics``, over HTTP/1.1."""
 
     def __init__(self, tls: ssl.SSLContext) -> None:
         super().__init__(tls)
         self._http2_tls = http2_context(tls)
         self._channels: dict[Origin, list[_Connection]] = {}
-        """Idle connections."""
         self._route = lru_cache(maxsize=128)(Route)
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        """Raises as `LightTransport` does."""
         url = request.url
         if not url.path.startswith("/v3/"):
             return await super().handle_async_request(request)
@@ -167,7 +161,6 @@ class GrpcTransport(LightTransport):
             connection.close()
 
     async def aclose(self) -> None:
-        """Close the idle connections now, and the others when their calls end."""
         await super().aclose()
         while self._channels:
             for connection in self._channels.popitem()[1]:

@@ -13,18 +13,17 @@ from functools import reduce
 
 @dataclass(frozen=True, slots=True)
 class Durations:
-    """How long a node took for something it did ``count`` times, in ms.
+    """The count, total and slowest of a node's timings of one kind of operation, in ms.
 
-    Single durations are not known. The slowest one lies within the highest histogram bucket that grew; mean and sum
-    narrow these bounds, and for a single duration they are exact.
+    The slowest is bounded by the highest histogram bucket that grew, and by the mean and the sum.
     """
 
     count: int = 0
     total_ms: float = 0.0
     slowest_over_ms: float = 0.0
-    """The slowest took at least this …"""
+    """Lower bound of the slowest duration."""
     slowest_at_most_ms: float = 0.0
-    """… and at most this."""
+    """Upper bound of the slowest duration."""
     p99_ms: float | None = None
     """The highest p99 that the node reported itself, where it has no buckets to bound the slowest."""
 
@@ -35,11 +34,9 @@ class Durations:
 
     @property
     def mean_ms(self) -> float | None:
-        """None: it never did it."""
         return self.total_ms / self.count if self.count else None
 
     def with_more(self, more: Durations) -> Durations:
-        """The sum of both."""
         return Durations(
             self.count + more.count,
             self.total_ms + more.total_ms,
@@ -54,39 +51,38 @@ NO_DURATIONS = Durations()
 
 @dataclass(frozen=True, slots=True)
 class NodeActivity:
-    """What one node did from ``since`` to ``until`` (seconds on the program's clock), by its own metrics."""
+    """What one node did from one scrape's request (``since``) to a later scrape's response (``until``).
+
+    Both times are seconds on the program's clock.
+    """
 
     since: float
-    """When the earlier scrape was asked for."""
     until: float
-    """When the later one was answered."""
     to_candidate: int = 0
-    """Transitions to candidate …"""
+    """Role transitions, like the next two fields."""
     to_leader: int = 0
     to_follower: int = 0
     pre_votes: int = 0
-    """Rounds of pre-votes: it asked the others whether they would vote for it. Many end without a candidacy."""
+    """Pre-vote rounds; many end without a candidacy."""
     heartbeats: Durations = NO_DURATIONS
-    """The leader's heartbeat rounds, each until a majority, itself included, had answered. Entries
-    go out with them, so there are more under load."""
+    """The leader's heartbeat rounds, each until a majority responded. They carry entries, so load adds more."""
     appends: Durations = NO_DURATIONS
-    """How long each follower took to answer the leader's AppendEntries, as the leader saw it."""
+    """The followers' AppendEntries response times, as the leader saw them."""
     applies: Durations = NO_DURATIONS
     """Applying committed entries to the state machine. Confman counts the wait for the next entry in: an idle node
     reports seconds."""
     flushes: Durations = NO_DURATIONS
-    """Writing committed entries to the disk."""
+    """WAL fsyncs of committed entries."""
     deleted_bytes: int = 0
-    """Removed from the log. More than 0: a snapshot was taken or received, because that is when the log is cut."""
+    """Bytes removed by log compaction; above 0, a snapshot was taken or received."""
     slow_applies: int = 0
     """Entries that the node itself found slow to apply."""
     pending: int = 0
-    """Most writes that waited for the cluster, as seen at the end of a span."""
+    """The highest number of pending writes at any scrape."""
     restarts: int = 0
-    """How often its process was restarted. What it did between its last scrape and its end is lost."""
+    """Process restarts. Activity between the last scrape and a restart is lost."""
 
     def with_more(self, more: NodeActivity) -> NodeActivity:
-        """The sum of both, from the earlier beginning to the later end."""
         return NodeActivity(
             since=min(self.since, more.since),
             until=max(self.until, more.until),
@@ -111,7 +107,6 @@ class HealthMetrics:
 
     fsync_p99_ms: float | None = None
     fsyncs: int = 0
-    """How many that percentile covers."""
     latest_fsync_p99_ms: float | None = None
     """Since the previous scrape."""
     quota_bytes: int | None = None
@@ -125,9 +120,8 @@ class NodeScrape:
     """One scrape of one node, and its result."""
 
     node: str
-    """Base URL."""
     at: float
-    """When it was answered or given up."""
+    """When the response arrived or the scrape failed."""
     detail: str = ""
     """Why it failed, as plain text (may hold a node's text); empty if it succeeded."""
     activity: NodeActivity | None = None
@@ -138,6 +132,5 @@ class NodeScrape:
 
 
 def sum_of(activities: Iterable[NodeActivity]) -> NodeActivity | None:
-    """The sum of all; None if there are none."""
     found = tuple(activities)
     return reduce(NodeActivity.with_more, found) if found else None

@@ -1,7 +1,6 @@
-"""Reads a node's metrics.
+"""Parses a node's metrics from Prometheus' text format.
 
-Prometheus' own parser takes 20 µs per line, and an answer has hundreds of them, so it only gets those that are used
-here. Their number and length are limited, since the parser's time grows with both.
+Prometheus' parser takes 20 µs per line, so it gets only the lines that are used, limited in number and length.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ MOST_LINES: Final = 1000
 LINE_CHARACTERS: Final = 500
 """A recorded line has up to 250."""
 LARGEST: Final = 2**53
-"""Of a count; larger ones are no longer exact."""
+"""Floats are not exact above this."""
 
 _OF_HISTOGRAM: Final = tuple(f"_{part}{end}" for part in ("bucket", "sum", "count") for end in "{ ")
 _P99: Final = 'quantile="0.99"'
@@ -32,18 +31,13 @@ _NONE: Final = NodeTotals()
 
 
 class ExpositionError(ValueError):
-    """An answer is not in Prometheus' text format or has impossible values; the message says what is wrong."""
+    """A response is not in Prometheus' text format, or has impossible values."""
 
 
 def parse(body: bytes, wanted: Mapping[str, Sequence[Series]]) -> NodeTotals:
-    """Parse a node's answer. A series appears with its first event, so a missing one stands for zero.
+    """Sum the ``wanted`` series (see `Metrics.series`) into totals, or raise ExpositionError.
 
-    Args:
-        body: of the answer.
-        wanted: see `confman_tui.systems.interface.Metrics.series`.
-
-    Raises:
-        ExpositionError: the answer is malformed.
+    A series appears only with its first event, so a missing one counts as zero.
     """
     text = body.decode("utf-8", "replace")
     if "# TYPE " not in text:
@@ -74,8 +68,7 @@ def parse(body: bytes, wanted: Mapping[str, Sequence[Series]]) -> NodeTotals:
 
 
 def gauge(body: bytes, series: Series) -> int:
-    """The present value of one metric in a node's answer; 0 if it is missing, -1 if it is negative. Raises as `parse`
-    does."""
+    """Return one gauge's value: 0 if it is missing, -1 if it is negative. Raise ExpositionError if malformed."""
     if f"\n{series.name} -".encode() in body:
         return -1
     return parse(body, {"pending": (series,)}).pending
@@ -90,7 +83,7 @@ def _is_of(line: str, series: Series, is_histogram: bool) -> bool:
 
 
 def _without_legacy_copies(lines: list[str]) -> list[str]:
-    """HashiCorp's Raft publishes a per-peer series twice: with the peer as a label, and as part of the name."""
+    """Drop the copies of per-peer series that HashiCorp's Raft publishes with the peer in the name."""
     return [line for line in lines if 'peer_id="' in line] or lines
 
 
@@ -102,8 +95,6 @@ def _samples(lines: Sequence[str]) -> list[Sample]:
 
 
 class _Sums:
-    """One metric, summed over its label sets."""
-
     def __init__(self) -> None:
         self.count = 0
         self.counts: Counter[str] = Counter()
@@ -113,7 +104,6 @@ class _Sums:
         self.buckets: Counter[float] = Counter()
 
     def add(self, samples: Sequence[Sample], series: Series) -> None:
-        """Raises ExpositionError."""
         try:
             for sample in samples:
                 name = f"{sample.name.removesuffix('_sum').removesuffix('_count')}{sample.labels}"

@@ -16,9 +16,8 @@ from confman_tui.clients.metrics.totals import Histogram
 from confman_tui.systems.interface import Metrics
 
 WINDOW_S: Final = 60.0
-"""The fsync percentile covers this long …"""
 MIN_FSYNCS: Final = 20
-"""… if there were this many, and otherwise the time since the node started."""
+"""With fewer fsyncs in the window, the percentile covers the time since the node started."""
 _REMOTE: Final = re.compile(rb'Remote="([0-9a-f]{1,16})"')
 
 
@@ -30,7 +29,7 @@ class HealthReader:
         self._window: deque[tuple[float, Histogram]] = deque()
 
     def read(self, body: bytes, fsyncs: Histogram, at: float) -> HealthMetrics:
-        """``fsyncs`` is the cumulative histogram in ``body``, scraped at the time ``at``."""
+        """Return a scrape's health data. ``fsyncs`` is the cumulative histogram in ``body``, scraped at ``at``."""
         window, series = self._window, self._metrics.health
         if window and fsyncs.count < window[-1][1].count:
             window.clear()  # the node has restarted
@@ -54,7 +53,7 @@ class HealthReader:
 
 
 def p99_between(before: Histogram, after: Histogram) -> float | None:
-    """The p99 of what was added, in ms, interpolated within its bucket as Prometheus does; None if nothing was."""
+    """Return the p99 in ms of the samples added since ``before``, interpolated as in Prometheus; None if none."""
     rank = 0.99 * (after.count - before.count)
     if rank <= 0:
         return None
@@ -72,7 +71,7 @@ def _value(body: bytes, name: str) -> int | None:
 
 
 def _samples(body: bytes, name: str) -> Iterator[tuple[bytes, float]]:
-    """Labels and value of each valid sample. Searching for the name is far cheaper than parsing the whole text."""
+    """Yield the labels and value of a metric's valid samples. Searching is far cheaper than parsing it all."""
     pattern = b"\n" + re.escape(name.encode()) + rb"(\{[^\n]{0,500}\})? (\S{1,40})"
     for found in islice(re.finditer(pattern, body), MOST_LINES) if name else ():
         with suppress(ValueError):

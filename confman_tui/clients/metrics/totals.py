@@ -24,7 +24,7 @@ class Histogram:
     """Of the last seconds, if the node publishes a summary instead of buckets."""
 
     def since(self, before: Histogram) -> Durations:
-        """What was added since ``before``, which must be from the same process of the node."""
+        """Return the durations added since ``before``, which must be from the same node process."""
         count = self.count - before.count
         if count <= 0:
             return NO_DURATIONS
@@ -55,22 +55,17 @@ class NodeTotals:
     deleted_bytes: int = 0
     slow_applies: int = 0
     pending: int = 0
-    """At this moment, unlike the others."""
+    """A gauge, unlike the other fields."""
     process_start: float | None = field(default=None, compare=False)
     """When the node's process was started, in seconds since the epoch; None if it does not say."""
     series: Mapping[tuple[str, str], Histogram] = field(default_factory=dict, compare=False)
     """By field and series name with labels: count and sum of each series that was added up."""
 
     def since(self, before: NodeTotals, began: float, ended: float) -> NodeActivity:
-        """What the node did between two scrapes.
+        """Return the node's activity since the scrape ``before``, sent at ``began``; this one arrived at ``ended``.
 
-        After a restart, all counts are new. A node that does not tell when its process was started was restarted if
-        one of its counters fell. Otherwise only that series is new: Consul drops those that are idle.
-
-        Args:
-            before: the earlier scrape's totals.
-            began: when the earlier scrape was sent, in seconds.
-            ended: when this one was answered, in seconds.
+        After a restart, all counts are new. Without a process start time, a counter that fell means a restart. With
+        one, only that series is new: Consul drops idle series.
         """
         if self.process_start is None or before.process_start is None:
             restarted = self._counts_below(before)

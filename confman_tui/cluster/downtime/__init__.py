@@ -1,1 +1,1 @@
-"""Measures write downtime while it happens, for the elections that it belongs to. Pure."""
+"""Measures write downtime as it happens. No I/O."""

@@ -10,7 +10,6 @@ from confman_tui.cluster.downtime.outage_bounds import Bounds
 from confman_tui.cluster.elections import WriteWindow
 
 BINS_PER_SECOND = 10
-"""Length of a bin."""
 _HISTORY_S = 180.0
 
 
@@ -24,9 +23,8 @@ class Gap:
         self.end = end
         self.bounds = bounds
         self.intended = intended
-        """Writes started within it."""
+        """The number of writes started within the gap."""
         self.counts = counts
-        """Whether it is long enough to count as a window without writes."""
         self.longest_wait = 0.0
 
     @property
@@ -34,7 +32,6 @@ class Gap:
         return 0.0 if self.end is None else self.end - self.start
 
     def window(self) -> WriteWindow:
-        """The gap as a `WriteWindow`."""
         bounds = self.bounds
         return WriteWindow(
             self.start,
@@ -48,20 +45,17 @@ class Gap:
 
 
 class AckHistory:
-    """Call `forget` now and then to bound its memory."""
+    """Acknowledgement counts and longest gaps per bin. Call `forget_old` regularly to bound its memory."""
 
     def __init__(self) -> None:
         self._counts: Counter[int] = Counter()
-        """Number of acknowledgements by bin."""
         self._gaps: dict[int, Gap] = {}
-        """The longest gap that ended in each bin."""
 
     def add(self, times: Iterable[float]) -> None:
-        """Writes were acknowledged at these times."""
         self._counts.update([floor(at * BINS_PER_SECOND) for at in times])
 
     def keep(self, gap: Gap) -> None:
-        """Keep a gap, unless a longer one ended in the same bin."""
+        """Record a gap, unless a longer gap ended in the same bin."""
         assert gap.end is not None
         index = floor(gap.end * BINS_PER_SECOND)
         held = self._gaps.get(index)
@@ -69,20 +63,19 @@ class AckHistory:
             self._gaps[index] = gap
 
     def forget(self, now: float) -> None:
-        """Drop what is older than 180 s."""
         oldest = floor((now - _HISTORY_S) * BINS_PER_SECOND)
         for kept in (self._counts, self._gaps):
             while kept and (index := next(iter(kept))) < oldest:
                 del kept[index]
 
     def between(self, since: float, until: float) -> int:
-        """Acknowledgements in [since, until), both rounded to 100 ms."""
+        """Count the acknowledgements in [since, until), both rounded to 100 ms."""
         first, last = round(since * BINS_PER_SECOND), round(until * BINS_PER_SECOND)
         counts = self._counts
         return sum(counts[index] for index in range(first, last))
 
     def per_tenth(self, since: float, until: float) -> tuple[tuple[float, int], ...]:
-        """(start of a bin of 100 ms, acknowledgements in it) from ``since`` to ``until``, empty bins included."""
+        """Return (bin start, acknowledgements) for each bin of the period, empty bins included."""
         counts = self._counts
         return tuple(
             (index / BINS_PER_SECOND, counts[index])
@@ -90,7 +83,7 @@ class AckHistory:
         )
 
     def longest_gap(self, since: float, until: float) -> tuple[WriteWindow, bool] | None:
-        """The longest finished gap of at least 20 ms that touches [since, until], and whether it counts as a window."""
+        """Return the longest finished gap (20 ms or more) that touches the period, and whether it is downtime."""
         found: Gap | None = None
         for gap in self._gaps.values():
             if gap.end is None or not (gap.end > since and gap.start < until):

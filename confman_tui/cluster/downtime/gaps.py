@@ -1,8 +1,7 @@
-"""Finds periods without acknowledged writes in the stream of all writes, with their uncertainty. Pure: times are
-arguments.
+"""Finds write downtime, with its uncertainty, in the stream of all writes. No I/O.
 
-Two threads report writes (the engine's and the session's), and the session's drains them. A report only appends to a
-queue, which is atomic under the interpreter's lock; all computation happens in `WriteStream.drain`.
+The engine's and the session's threads report writes, which only appends to a queue (atomic under the GIL). All
+computation happens in `WriteStream.drain`, on the session's thread.
 """
 
 from __future__ import annotations
@@ -20,18 +19,14 @@ from confman_tui.cluster.downtime.usual_gap import LEAST_WINDOW_S, UsualGap
 from confman_tui.cluster.elections import WriteWindow
 
 SLOTS_PER_SECOND = 20
-"""Acknowledgements are returned in slots of this length."""
 IDLE_S = 5.0
-"""Without an attempt for this long (or for the threshold, if that is longer), no write was prevented."""
+"""A time this long without write attempts (or the downtime threshold, if longer) is idle, not downtime."""
 SETTLE_S = 0.15
-"""Reports come some time after the events, because the probe's process and workers collect them for up to 50 ms. Events
-younger than this are not processed yet, in case earlier ones are still to come."""
+"""Younger events wait for earlier ones: the probe's process and workers batch reports for up to 50 ms."""
 
 _RECENT_STARTS = 256
 _KEPT_GAP_S = 0.02
-"""Gaps shorter than this are dropped."""
 _LEAST_AT_ONCE = 16
-"""Fewer acknowledgements than this are processed one by one."""
 _MARK_EVERY_S = 0.005
 _KEPT_WINDOWS = 256
 
@@ -42,34 +37,26 @@ _Ack = tuple[float, float, float, str]
 
 @dataclass(frozen=True, slots=True)
 class Drained:
-    """The results since the last `drain`."""
+    """The acknowledgements and downtime windows since the last `WriteStream.drain`."""
 
     at: float
     counts: tuple[tuple[float, int], ...]
     """(start of a slot of 50 ms, further acknowledgements in it), in order, empty slots left out."""
     open_window: WriteWindow | None
-    """The present period without writes, if it counts."""
+    """The downtime in progress, if any."""
     closed: tuple[WriteWindow, ...]
-    """Windows that have ended, in order."""
 
 
 class WriteStream:
-    """Takes starts and acknowledgements of writes, and finds periods without acknowledgements.
+    """Takes starts and acknowledgements of writes, and finds the windows of write downtime.
 
-    A period runs from the last acknowledgement before it (A) to the first one after it (B). It counts as a window if it
-    is longer than 300 ms and longer than 3 usual gaps (`UsualGap`). For the usual gaps, the part of a gap of 20 ms or
-    more before its first attempt is left out: otherwise, with one probe a second, an outage of two seconds would look
-    usual.
+    A gap between acknowledgements is a window if it exceeds 300 ms and 3 usual gaps (`UsualGap`), and its lower bound
+    (`outage_bounds`) is above zero. Usual gaps of 20 ms or more count from their first attempt: otherwise, with one
+    probe a second, an outage of two seconds would look usual.
 
-    Only time with attempts to write counts. If the first attempt after A came later than the threshold, or there was
-    none for 5 s within the period, it begins at the first attempt after that, unless a write was in flight all the
-    time. Before the first acknowledgement, the period begins at the first attempt.
-
-    The time in which writes were impossible is shorter than the period, which includes the time until the next attempt
-    at both edges: see `outage_bounds`. A window's `seconds` are the middle between the shortest and the longest
-    possible time, and its uncertainty is half their difference. Without earlier attempts, it counts from the last poll
-    that showed a leader that was gone at the next poll, if there is one. A period whose shortest possible time is zero
-    is no window.
+    Only time with write attempts counts. If the first attempt came later than the threshold or after 5 s without any,
+    or nothing was acknowledged yet, the window begins at that attempt, unless a write was in flight all the time.
+    Without earlier attempts, it begins at the last poll of a leader that was gone at the next poll, if any.
 
     Memory is bounded: 180 s of history in bins of 100 ms, 256 windows, and the reports since the last `drain`.
     """
@@ -77,17 +64,15 @@ class WriteStream:
     def __init__(self, on_start: Callable[[float], None] | None = None) -> None:
         """``on_start`` is called with the time of a start, on the thread that reports it, at most every 5 ms."""
         self.last_started: float | None = None
-        """When the last write was started."""
         self._mark_start = on_start
         self.last_ack: float | None = None
-        """When the last write was acknowledged, as reported; may be slightly later than `settled_until`."""
+        """When the last write was acknowledged, as reported; may be later than `last_processed_ack`."""
         self.latest: Mapping[str, tuple[float, float]] = {}
         """When each node's last write was sent and acknowledged, as of the last `drain`."""
         self.settle_s = SETTLE_S
         """How long to wait for late reports; longer if other processes report writes."""
         self._bounds = OutageBounds()
         self.evidence = self._bounds.evidence
-        """Evidence about the nodes besides acknowledgements."""
         self._started_in: deque[float] = deque()
         self._withdrawn: deque[float] = deque()
         self._acks_in: deque[_Ack] = deque()
@@ -97,46 +82,43 @@ class WriteStream:
         self._pending_acks: list[_Ack] = []
         self._recent: deque[float] = deque(maxlen=_RECENT_STARTS)
         self.history = AckHistory()
-        """The last 180 s."""
         self.usual = UsualGap()
         self._ack: float | None = None
         self._from: float | None = None
         self._first_after: float | None = None
         self._first_try: float | None = None
-        """The first attempt since the last acknowledgement."""
         self._edge = 0.0
         self._intended = 0
         self._windows: deque[Gap] = deque(maxlen=_KEPT_WINDOWS)
 
     def started(self, at: float) -> None:
-        """A write was started. Any thread."""
+        """Report the start of a write, from any thread."""
         if self._mark_start is not None and at - (self.last_started or 0.0) >= _MARK_EVERY_S:
             self._mark_start(at)
         self.last_started = at
         self._report_start(at)
 
     def withdraw(self, started: float) -> None:
-        """The write that was started then never left this machine: no attempt. Any thread."""
+        """Retract the start of a write that never left this machine, from any thread."""
         self._withdrawn.append(started)
 
     def acknowledged(self, at: float, started: float, intended: float | None = None, node: str = "") -> None:
-        """A write that was sent at ``started`` was acknowledged by ``node``. Any thread.
+        """Report an acknowledged write, from any thread.
 
-        Periods without writes are determined by the times of sending. The client's wait begins when the write was due,
-        which is at ``intended`` if that was earlier (an open loop's backlog). If the node is not known, every attempt
-        counts as one at it.
+        Downtime is measured from ``started``, the client's wait from ``intended``, when the write was due (earlier with
+        an open loop's backlog). Without ``node``, every attempt counts as one at the acknowledging node.
         """
         self.last_ack = at
         self._report_ack((at, started, started if intended is None else intended, node))
 
     def acknowledged_all(self, acks: Sequence[_Ack]) -> None:
-        """As `acknowledged` for each (at, started, intended, node)."""
+        """Report several acknowledged writes, as `acknowledged` does."""
         if acks:
             self.last_ack = acks[-1][0]
             self._acks_in.extend(acks)
 
     def drain(self, now: float) -> Drained:
-        """Process the reports that are older than 150 ms. To be called on one thread only, several times a second."""
+        """Process the reports older than `settle_s`. Call several times a second, from one thread only."""
         take = self._acks_in.popleft
         acks = [take() for _ in range(len(self._acks_in))]
         self.latest = {node: (started, at) for at, started, _, node in acks}
@@ -161,17 +143,15 @@ class WriteStream:
 
     @property
     def windows(self) -> tuple[WriteWindow, ...]:
-        """The last 256 windows, with waits that became known after their end. One without an end was abandoned, because
-        there were no further attempts."""
+        """The last 256 windows, with late waits included. A window without an end ran out of write attempts."""
         return tuple(gap.window() for gap in self._windows)
 
     @property
     def settled_until(self) -> float | None:
-        """The last acknowledgement that was processed."""
         return self._ack
 
     def last_ack_before(self, at: float) -> float | None:
-        """The last acknowledgement up to a recent moment, to within 20 ms; reports not yet processed count too."""
+        """Return the last acknowledgement up to a recent time, to within 20 ms, unprocessed reports included."""
         if self._ack is not None and self._ack > at:
             gap = self.history.longest_gap(at, at)
             return at if gap is None else gap[0].start
@@ -201,10 +181,9 @@ class WriteStream:
         del acks[:ack_count]
 
     def _without_gaps(self, acks: list[_Ack]) -> bool:
-        """Whether these acknowledgements, which are in order, have no gap and no wait that is worth keeping.
+        """Return whether these sorted acknowledgements have no gap or wait to record, and so can be batched.
 
-        A busy cluster acknowledges thousands of writes a second, and processing each one separately would take several
-        per cent of the load's CPU time.
+        Processing thousands a second one by one would take several per cent of the load's CPU time.
         """
         before = self._ack
         if before is None or len(acks) < _LEAST_AT_ONCE or not 0 < acks[0][0] - before < _KEPT_GAP_S:
@@ -216,7 +195,7 @@ class WriteStream:
         return ended is None or min(ack[2] for ack in acks) >= ended
 
     def _take_without_gaps(self, acks: list[_Ack], starts: list[float]) -> None:
-        """As `_on_start` and `_on_ack` for each of them, in the order of time."""
+        """Process a batch, with the same result as `_on_start` and `_on_ack` for each event."""
         before = self._ack
         assert before is not None
         last = acks[-1][0]
@@ -254,7 +233,7 @@ class WriteStream:
             self._recent.append(at)
 
     def _give_up(self, last_try: float) -> None:
-        """The load ended during an outage, so its end is unknown."""
+        """Record an outage whose end is unknown, because the load ended first."""
         if self._from is not None and self.usual.is_exceeded_by(last_try - self._from):
             self._windows.append(Gap(self._from, None, Bounds(0.0, self._edge), self._intended, counts=True))
 

@@ -21,11 +21,11 @@ from confman_tui.cluster.downtime.usual_wait import UsualWait
 CLIENT_S = 0.01
 """How much more of an outage another client may see at each edge."""
 SLOW_WAITS = 2.0
-"""A write counts as delayed by an outage if it waited longer than this many times the longest earlier wait …"""
+"""A write was delayed by an outage if it took this many times the longest usual latency, and `SLOW_WRITE_S`."""
 SLOW_S = 0.1
-"""… and longer than this. (The first write to a new leader may take 50 ms where later ones are faster.)"""
+"""Leaves room for the first write to a new leader, which may take 50 ms where later ones are faster."""
 FIRST_WRITES_S = 1.0
-"""The same while the cluster's usual latency is not known yet."""
+"""Replaces `SLOW_WRITE_S` while the cluster's usual latency is not known yet."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,9 +35,9 @@ class Bounds:
     likely_s: float
     uncertainty_s: float
     from_poll: bool = False
-    """Whether there was no earlier attempt, so that it counts from a poll."""
+    """Whether it counts from a poll, because there was no earlier attempt."""
     proven: bool = True
-    """Whether the lower bound is above zero. Otherwise the cluster may only have been slow, or not been asked."""
+    """Whether the lower bound is above zero. Otherwise the cluster may only have been slow or idle."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,13 +46,11 @@ class Beginning:
 
     start: float
     latest: float
-    """From then on at the latest, writes were impossible."""
+    """The latest time at which writes may have become impossible."""
     lost: float | None = None
-    """Writes were still possible then, if later than ``start``."""
     cold: bool = False
     """Whether it begins with the first attempt after an idle time, which may have had to connect first."""
     from_poll: bool = False
-    """Whether it begins at a poll, because there was no earlier attempt."""
 
 
 class OutageBounds:
@@ -60,26 +58,20 @@ class OutageBounds:
 
     def __init__(self) -> None:
         self.evidence = ServiceEvidence()
-        """Evidence about the nodes besides acknowledgements."""
         self.waits = UsualWait()
 
     def is_overdue(self, waited_s: float) -> bool:
-        """Whether a write that has waited this long shows an outage by itself."""
+        """Return whether a write that has waited this long proves an outage by itself."""
         usual_s = self.waits.longest_s
         return waited_s > usual_s + max(SLOW_S if self.waits.known else FIRST_WRITES_S, SLOW_WAITS * usual_s)
 
     def beginning(
         self, begin: float | None, begun: float, before: float | None, first: float | None, edge: float
     ) -> Beginning:
-        """Find the beginning of a period that ends now.
+        """Find the beginning of a gap that has just ended.
 
-        Args:
-            begin: its beginning as known before its end: ``before``, or the first attempt after a long time without
-                any; None without any attempt.
-            begun: when the write that ends it was sent.
-            before: the last acknowledgement before it, if there was one.
-            first: the first attempt in it.
-            edge: the time from the attempt before that one until it.
+        ``assumed_start`` is ``previous_ack``, the first attempt after an idle time, or None without attempts.
+        ``attempt_spacing_s`` is the time between ``first_attempt`` and the attempt before it.
         """
         if begin is None:
             begin = before if before is not None else begun
@@ -100,14 +92,10 @@ class OutageBounds:
         return Beginning(begin, begin, cold=True)
 
     def bounds(self, beginning: Beginning, at: float, begun: float, node: str, attempt_before: float | None) -> Bounds:
-        """The bounds of the period from ``beginning`` to ``at``.
+        """Return the bounds of the gap that ``node`` ended by an acknowledgement at ``at``.
 
-        Args:
-            beginning: from `beginning`.
-            at: the acknowledgement that ends it.
-            begun: when that write was sent.
-            node: the node that acknowledged it; empty: not known, and every attempt counts as one at it.
-            attempt_before: the last attempt at any node before ``begun``.
+        If ``node`` is unknown (empty), ``attempt_before``, the last earlier attempt at any node, counts as failed at
+        it.
         """
         latest = min(beginning.latest, at)
         denied = self.evidence.last_denial(node, latest, at) if node else attempt_before

@@ -9,21 +9,17 @@ from collections import deque
 from itertools import pairwise
 
 _KEPT = 512
-"""Most entries kept of each node …"""
 _APART_S = 0.002
-"""… with at least this many seconds between failed writes, so that they cover a second even with thousands of refused
-writes."""
+"""Thins out failed writes, so that the stored ones cover a second even if thousands are refused."""
 _PROMPT_S = 0.1
-"""An answer that took longer does not show the node's state when the poll was sent: a paused node answers once it
-resumes."""
+"""A slower response does not show the state when the poll was sent: a paused node responds on resuming."""
 _POLLS_APART_S = 0.5
 """More than the default interval between two polls of a node."""
 _KEPT_FAILURES = 50_000
-"""Most failed writes that are counted; older ones are dropped."""
 
 
 class ServiceEvidence:
-    """Takes polls and failed writes from any thread; questions are asked on one thread."""
+    """Records polls and failed writes from any thread, and is queried on one thread."""
 
     def __init__(self) -> None:
         self._reported: deque[tuple[float, str, bool, bool]] = deque()
@@ -33,17 +29,16 @@ class ServiceEvidence:
         self._failures: deque[float] = deque(maxlen=_KEPT_FAILURES)
 
     def failed(self, started: float, node: str) -> None:
-        """Note that a write sent to this node at this time was not acknowledged. Any thread."""
+        """Record that a write sent to this node at this time was not acknowledged."""
         self._report((started, node, False, False))
 
     def polled(self, asked: float, answered: float, node: str, leads: bool) -> None:
-        """Note whether a poll sent at this time showed that the node leads; without an answer it does not. Any
-        thread."""
+        """Record a poll's result; ``leads`` is false if there was no response."""
         if not leads or answered - asked <= _PROMPT_S:
             self._report((asked, node, True, leads))
 
     def take_in(self) -> None:
-        """Sort the reports by node. To be called before asking questions."""
+        """Sort the queued reports by node. Call before any query."""
         take = self._reported.popleft
         for _ in range(len(self._reported)):
             at, node, poll, leads = take()
@@ -56,11 +51,11 @@ class ServiceEvidence:
                     starts.append(at)
 
     def failures_between(self, since: float, until: float) -> int:
-        """The number of writes sent in [since, until) that were not acknowledged."""
+        """Count the writes sent in [since, until) that were not acknowledged."""
         return sum(since <= at < until for at in self._failures)
 
     def last_denial(self, node: str, since: float, until: float) -> float | None:
-        """The last moment in [since, until] at which this node is known to have accepted no writes."""
+        """Return the last time in [since, until] at which the node is known to have accepted no writes."""
         found = [at for at in self._failed.get(node, ()) if since <= at <= until]
         # Followers of etcd and Consul forward writes, so not leading means nothing while another node leads.
         if not self._one_leader(since - _POLLS_APART_S, until + _POLLS_APART_S):
@@ -68,8 +63,7 @@ class ServiceEvidence:
         return max(found, default=None)
 
     def leader_lost(self, since: float, until: float) -> float | None:
-        """The first poll around or after ``since`` that showed the loss of a leader, if that lasted to ``until`` and
-        was more than one late response."""
+        """Return when a poll first showed a leader loss that lasted to ``until``, ignoring one late response."""
         found = []
         for polls in self._polled.values():
             led = max((at for at, leads in polls if leads and at <= until), default=until)
@@ -79,18 +73,20 @@ class ServiceEvidence:
         return min(found, default=None)
 
     def trouble_since(self, since: float) -> bool:
-        """Whether a write has failed or the leader was lost since then."""
+        """Return whether a write has failed or the leader was lost since this time."""
         failed = any(starts[-1] >= since for starts in self._failed.values())
         return failed or self.last_leading(since - _POLLS_APART_S, float("inf")) is not None
 
     def _one_leader(self, since: float, until: float) -> bool:
-        """Whether one node has led at each of its polls in this period, and no other at any."""
+        """Return whether one node led at each of its polls in this period, and no other node at any."""
         roles = [{leads for at, leads in polls if since <= at <= until} for polls in self._polled.values()]
         return [role for role in roles if True in role] == [{True}]
 
     def last_leading(self, since: float, until: float) -> float | None:
-        """The last moment in [since, until] at which a node was seen to lead that no longer led at its next poll. (A
-        node that still says so may have been cut off from the others.)"""
+        """Return the last poll time in [since, until] of a leader that no longer led at its next poll.
+
+        A node that still claims to lead is ignored: it may have been cut off from the others.
+        """
         found = [
             at
             for polls in self._polled.values()

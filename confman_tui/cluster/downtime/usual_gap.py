@@ -1,4 +1,4 @@
-"""Decides how long a period without acknowledgements must be to count, by comparison with the usual gaps. Pure."""
+"""The threshold above which a gap between acknowledgements is write downtime, from the usual gaps. No I/O."""
 
 from __future__ import annotations
 
@@ -8,9 +8,8 @@ from itertools import pairwise
 from statistics import median
 
 LEAST_WINDOW_S = 0.3
-"""A period without acknowledgements counts if it is longer than this …"""
+"""A gap is downtime if it exceeds both this and `USUAL_GAP_FACTOR` times the usual gap."""
 USUAL_GAPS = 3.0
-"""… and longer than this many usual gaps."""
 
 _SPAN_S = 10.0
 _LEAST = 9
@@ -23,17 +22,16 @@ class UsualGap:
 
     def __init__(self) -> None:
         self._gaps: deque[tuple[float, float]] = deque(maxlen=_MOST)
-        """(end, length) of each."""
+        """(end, length) of each gap."""
         self._median: float | None = None
         """None: must be computed again."""
 
     def add(self, end: float, seconds: float) -> None:
-        """Take a gap that has ended."""
         self._gaps.append((end, seconds))
         self._forget(end)
 
     def add_between(self, times: Iterable[float]) -> None:
-        """Take the gaps between these times, which must be increasing."""
+        """Add the gaps between these times, which must be increasing."""
         for earlier, later in pairwise([*times][-_MOST - 1 :]):
             self._gaps.append((later, later - earlier))
         self._forget(self._gaps[-1][0])
@@ -45,12 +43,11 @@ class UsualGap:
 
     @property
     def threshold_s(self) -> float:
-        """How long a period without acknowledgements must be to count now, in seconds."""
+        """The length above which a gap is downtime."""
         if self._median is None:
             self._median = median(seconds for _, seconds in self._gaps) if self._gaps else 0.0
         return max(LEAST_WINDOW_S, USUAL_GAPS * self._median)
 
     def is_exceeded_by(self, seconds: float) -> bool:
-        """Whether a period of this length counts."""
         # Computing the median costs far more than this comparison, and nearly every gap is short.
         return seconds > LEAST_WINDOW_S and seconds > self.threshold_s

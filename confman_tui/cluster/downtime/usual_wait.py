@@ -11,8 +11,7 @@ _WAITS_KEPT, _SAMPLES_KEPT = 32, 15
 _SAMPLE_EVERY_S = 0.1
 _LEAST_SAMPLES = 4
 _OUTLIER_S, _OUTLIER_TIMES = 0.5, 4.0
-"""A latency above both, the second in medians, is not usual. Otherwise the writes that one outage held up would hide
-the next outage."""
+"""An outlier exceeds both (seconds, medians). Writes delayed by one outage must not hide the next."""
 
 
 class UsualWait:
@@ -25,7 +24,7 @@ class UsualWait:
         self._sampled_at = 0.0
 
     def add(self, acks: Sequence[tuple[float, float]]) -> None:
-        """Take acknowledged writes as (when, latency), in order."""
+        """Add acknowledged writes as (time, latency), in order."""
         self._waits.extend([wait for _, wait in acks[-_WAITS_KEPT:]])
         while (index := bisect_left(acks, (self._sampled_at + _SAMPLE_EVERY_S,))) < len(acks):
             self._sampled_at, wait = acks[index]
@@ -33,7 +32,7 @@ class UsualWait:
 
     @property
     def known(self) -> bool:
-        """Whether enough writes were seen to call one slow."""
+        """Whether enough writes were seen to know the usual latency."""
         return len(self._samples) >= _LEAST_SAMPLES
 
     @property

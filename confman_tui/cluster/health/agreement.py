@@ -15,12 +15,12 @@ Conflict = tuple[Problem, str]
 
 
 class Agreement:
-    """Remembers diverged data until the members are seen to agree again: under load they can't be compared."""
+    """Compares the members. Remembers diverged data until they agree again: under load they can't be compared."""
 
     def __init__(self) -> None:
         self.lists = ListComparison()
         self.hashes: Mapping[str, int] = {}
-        """By member name, of the data at one revision."""
+        """Each member's hash of the data at one revision, by member name."""
         self._revisions: dict[tuple[str, str], tuple[int | None, int | None, int | None]] = {}
         """By pair of member names: an applied index, and their different revisions at it."""
 

@@ -22,15 +22,10 @@ def assess(
     may_serve: bool = False,
     other_findings: Iterable[HealthFinding] = (),
 ) -> ClusterHealth:
-    """Return the health that the members' evidence shows.
+    """Return the cluster's health according to the evidence about all members, listed or not.
 
-    Args:
-        at: the time of the evidence.
-        members: all of them, with or without an endpoint.
-        has_leader: whether one is known.
-        may_serve: whether a request has succeeded since the members' states last changed, or the first one is still
-            under way. Members that we can't reach are then no evidence of an outage.
-        other_findings: about alarms, limits and the setup.
+    ``may_serve``: a request has succeeded since the members' states last changed, or the first is still under way.
+    Members that we can't reach are then no evidence of an outage.
     """
     failures = [*_contradictions(members), *_outage(members, has_leader, may_serve)]
     findings = [
@@ -50,15 +45,10 @@ def assess(
 
 
 def spare_failures(members: Sequence[MemberHealth], without: Collection[str] = (), *, optimistic: bool = False) -> int:
-    """Return how many voters may fail, whichever they are, so that a quorum is left whose members all work and reach
-    each other; -1 if there is no such quorum now.
+    """Return how many more voters may fail and leave a working, fully connected quorum; -1 if there is none.
 
-    Fewer links can be enough for Raft, but not if the only member that reaches the others has the shortest log.
-
-    Args:
-        members: all of them.
-        without: the names of those that count as failed already.
-        optimistic: whether what is unknown counts as working.
+    Fewer links can be enough for Raft, but not if the only member that reaches the others has the shortest log. Members
+    named in ``without`` count as failed; ``optimistic`` counts what is unknown as working.
     """
     quorum = quorum_of(sum(member.voter for member in members))
     working = [one for one in members if one.voter and (one.works is not False if optimistic else one.works)]
@@ -93,7 +83,7 @@ def _contradictions(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
 
 
 def _outage(members: Sequence[MemberHealth], has_leader: bool, may_serve: bool) -> Iterator[HealthFinding]:
-    """A leader that has lost its quorum claims to lead for a few more seconds, so the voters are counted first."""
+    """Yield any outage. Voters are counted first: a leader without a quorum claims to lead for some seconds."""
     voters = [member for member in members if member.voter]
     quorum, down = quorum_of(len(voters)), sum(member.role is Role.DOWN for member in voters)
     able = sum(member.works is not False for member in voters)

@@ -1,4 +1,4 @@
-"""What members have said through a load balancer, each under its own ID. Pure: times are arguments."""
+"""Tracks the responses that members give through a load balancer, by member ID. No I/O."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class BehindBalancers:
         self._first_at: float | None = None
 
     def take(self, response: Poll) -> None:
-        """Take a `Poll.response`."""
+        """Record a `Poll.response`."""
         self.endpoints.add(response.node)
         self._first_at = self._first_at or response.sent
         self._reports.setdefault(response.own_name or "", Reports()).take_poll(response)
@@ -43,7 +43,7 @@ class BehindBalancers:
         return early and any(member.evidence.responds is None for member in members)
 
     def findings(self, membership: Membership) -> Iterator[HealthFinding]:
-        """Say which endpoints are balancers."""
+        """Yield a finding for each endpoint that is a balancer."""
         for url in sorted(self.endpoints.union(membership.balancers)):
             text = f"{full_name(url)} is a load balancer or proxy: different members respond through it"
             advice = (
@@ -54,7 +54,7 @@ class BehindBalancers:
 
 
 def with_response(member: MemberHealth, reports: Reports) -> MemberHealth:
-    """Add what an unlisted member has said of itself."""
+    """Return an unlisted member's health, completed by its own response through a balancer."""
     poll, vitals = reports.poll, reports.vitals
     assert poll is not None
     role = member.role if member.role in (Role.LEADER, Role.LEARNER) else Role.FOLLOWER

@@ -11,7 +11,7 @@ SIGNS: Final = ("responds", "serves", "progresses", "connected", "agrees")
 
 
 class Health(StrEnum):
-    """Whether the cluster works."""
+    """The cluster's overall state."""
 
     HEALTHY = "healthy"
     DEGRADED = "degraded"
@@ -31,7 +31,7 @@ class Role(StrEnum):
     """It responds, but neither leads nor follows a working leader."""
     DOWN = "down"
     UNKNOWN = "unknown"
-    """It has no endpoint, or does not tell its status."""
+    """It has no endpoint, or does not report its status."""
     PROXY = "proxy"
     """An endpoint that forwards requests: a Consul client agent or a load balancer."""
     REMOVED = "removed"
@@ -51,7 +51,7 @@ class Severity(StrEnum):
 
 
 class Problem(StrEnum):
-    """The kinds of findings."""
+    """The kind of a `HealthFinding`."""
 
     ALARM = "alarm"
     NO_QUORUM = "no_quorum"
@@ -92,7 +92,7 @@ class HealthFinding:
 
     @property
     def key(self) -> tuple[Problem, Severity, str]:
-        """Identifies it over time, while the numbers in its text change."""
+        """The finding's identity over time, while the numbers in its text change."""
         return self.kind, self.severity, self.subject
 
 
@@ -101,28 +101,28 @@ class Evidence:
     """What was observed of one member. None: unknown, which is neither up nor down."""
 
     responds: bool | None = None
-    """Over any protocol that it has."""
+    """Whether it responds over any of its protocols."""
     serves: bool | None = None
     """Whether a linearizable request through it succeeded."""
     progresses: bool | None = None
     """Whether its applied index follows the leader's commit index."""
     connected: bool | None = None
-    """To each other voter that is not down."""
+    """Whether it has a link to each other voter that is not down."""
     agrees: bool | None = None
     """With the others, on the members, the leader and the data."""
     cut_from: tuple[str, ...] = ()
     """The names of the voters to which its link is down."""
     unconfirmed_links: tuple[str, ...] = ()
-    """The names of those for which a report is outstanding."""
+    """The names of the voters whose link to it is not reported yet."""
     conflict: tuple[Problem, str] | None = None
     """The kind and the text of the contradiction in which it takes part."""
     unobservable: tuple[str, ...] = SIGNS
-    """The `SIGNS` that this member does not offer. Its role stands in for them."""
+    """The `HEALTH_SIGNALS` that this member does not offer. Its role is used instead."""
 
 
 @dataclass(frozen=True, slots=True)
 class MemberHealth:
-    """One member, or an endpoint that is none. None: not reported, or not known while it is down."""
+    """The health of a member or other endpoint. None: not reported, or not known while it is down."""
 
     name: str
     endpoint: str | None
@@ -139,13 +139,12 @@ class MemberHealth:
     quota_bytes: int | None = None
     fsync_p99_ms: float | None = None
     fsyncs: int = 0
-    """How many that percentile covers."""
+    """The number of fsyncs behind ``fsync_p99_ms``."""
     latest_fsync_p99_ms: float | None = None
     """Between the last two scrapes."""
     latency_ms: float | None = None
-    """Of its last health check."""
+    """The latency of the last health check."""
     alarms: tuple[str, ...] | None = None
-    """Those that it raised."""
     error: str = ""
     """Why it is down or not ready."""
     evidence: Evidence = Evidence()
@@ -174,13 +173,12 @@ class MemberHealth:
 
     @property
     def quota_share(self) -> float | None:
-        """The database size as a share of the quota."""
         return self.db_bytes / self.quota_bytes if self.db_bytes is not None and self.quota_bytes else None
 
 
 @dataclass(frozen=True, slots=True)
 class ClusterHealth:
-    """All members, and what is wrong."""
+    """The health of all members, with the findings and the failure tolerance."""
 
     at: float
     members: tuple[MemberHealth, ...]
@@ -189,7 +187,7 @@ class ClusterHealth:
     tolerates: int = 0
     """How many more voters may fail, counting only those that are known to work."""
     tolerates_at_most: int = 0
-    """The same if all voters and links that are not observed work."""
+    """The failure tolerance if all unobserved voters and links work."""
     commits_per_s: float | None = None
     settled: bool = True
     """False while evidence is outstanding that more observation will bring."""
@@ -200,7 +198,6 @@ class ClusterHealth:
 
     @property
     def state(self) -> Health:
-        """Follows from the worst finding."""
         severities = {finding.severity for finding in self.findings}
         if Severity.CRITICAL in severities:
             return Health.UNAVAILABLE
@@ -208,7 +205,6 @@ class ClusterHealth:
 
     @property
     def alarms(self) -> tuple[str, ...]:
-        """Names of the active alarms."""
         return tuple(finding.subject for finding in self.findings if finding.kind is Problem.ALARM)
 
     @property
@@ -218,7 +214,7 @@ class ClusterHealth:
 
     @property
     def not_checked(self) -> tuple[str, ...]:
-        """The signs that are unknown, each with the voters concerned unless it is all that may work."""
+        """The unknown health signals, each with the voters concerned unless it applies to all."""
         voters = [member for member in self.members if member.endpoint and member.voter and member.works is not False]
         unknown = {sign: [one.name for one in voters if getattr(one.evidence, sign) is None] for sign in SIGNS}
         signs = [
@@ -229,9 +225,8 @@ class ClusterHealth:
 
     @property
     def size_assumed(self) -> bool:
-        """Whether there is no member list, so that the endpoints stand for the members."""
+        """Whether there is no member list, so that the endpoints are assumed to be the members."""
         return any(member.id == member.endpoint for member in self.members)
 
     def member(self, endpoint: str) -> MemberHealth | None:
-        """The member at this endpoint."""
         return next((member for member in self.members if member.endpoint == endpoint), None)

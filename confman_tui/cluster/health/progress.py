@@ -7,7 +7,6 @@ from math import inf
 from typing import Final
 
 RATE_OVER_S: Final = 0.9
-"""The shortest period over which a rate is taken."""
 SAME_ROUND_S: Final = 0.015
 """Polls this close together count as simultaneous."""
 _READINGS: Final = 256
@@ -20,13 +19,13 @@ class CommitCounter:
         self._readings: deque[tuple[float, int]] = deque(maxlen=_READINGS)
 
     def add(self, at: float, count: int) -> None:
-        """Take a reading. A lower count means that the member has restarted."""
+        """Add a reading. A lower count means that the member has restarted."""
         if self._readings and count < self._readings[-1][1]:
             self._readings.clear()
         self._readings.append((at, count))
 
     def rate(self) -> float | None:
-        """Commits per second up to the latest reading."""
+        """Return the commits per second up to the latest reading."""
         for at, count in reversed(self._readings):
             latest_at, latest = self._readings[-1]
             if latest_at - at >= RATE_OVER_S:
@@ -38,8 +37,7 @@ class CommitCounter:
         return next((at for at, count in self._readings if count > index), inf)
 
     def lag_of(self, applied: int, read_at: float) -> int | None:
-        """How far behind a member was that had applied this index at that time. What was committed after that
-        reading does not count, or every member of a busy cluster would seem to lag."""
+        """Return a member's lag in entries at ``read_at``, ignoring later commits, or all would seem to lag."""
         for at, count in reversed(self._readings):
             if at <= read_at + SAME_ROUND_S or count <= applied:
                 return max(0, count - applied)

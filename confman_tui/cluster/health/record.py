@@ -16,7 +16,6 @@ class SeenFinding:
     first_at: float
     times: int = 0
     seconds: float = 0.0
-    """For how long it applied in total."""
     active: bool = False
     cleared: bool = False
     """Whether it was seen to end. Neither active nor cleared: its member is down, or another finding replaced it."""
@@ -31,7 +30,7 @@ def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
 
 
 class HealthRecord:
-    """Takes each assessment in order."""
+    """Accumulates the findings of successive assessments."""
 
     def __init__(self) -> None:
         self.latest: ClusterHealth | None = None
@@ -55,9 +54,8 @@ class HealthRecord:
 
     @property
     def seen(self) -> list[SeenFinding]:
-        """In order of their first appearance."""
+        """The findings, in order of first appearance."""
         return sorted(self._seen.values(), key=lambda seen: seen.first_at)
 
     def copy(self) -> HealthRecord:
-        """An independent copy."""
         return copy(self)

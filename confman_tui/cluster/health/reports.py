@@ -14,7 +14,7 @@ from confman_tui.systems.vitals import Vitals
 STALE_S: Final = 30.0
 """Older reports are no evidence, and are no longer shown."""
 DOUBT_S: Final = 1.5
-"""A bad sign makes the evidence unknown. It takes at least this long to make it false: busy machines have hiccups."""
+"""A bad signal is unknown for at least this long before it counts as false: busy machines have hiccups."""
 STALLED_S: Final = 4.0
 """A member that is behind and applies nothing for this long does not progress."""
 
@@ -24,12 +24,11 @@ class Reports:
     """The latest data from one endpoint."""
 
     name: str = ""
-    """Of the member that it was last seen to be."""
+    """The name of the member last seen at this endpoint."""
     poll: Poll | None = None
     named_since: float = inf
     """Since when it has named its present leader."""
     failed_at: float = -inf
-    """When a poll last failed."""
     failing_since: float = -inf
     """When the first poll of the latest series of failed ones ended."""
     check: MemberCheck = field(default_factory=MemberCheck)
@@ -58,7 +57,6 @@ class Reports:
     commits: CommitCounter = field(default_factory=CommitCounter)
 
     def take_poll(self, poll: Poll) -> None:
-        """Take a poll, successful or not."""
         if self.poll is None or self.poll.leader != poll.leader:
             self.named_since = poll.sent
         if poll.kind is not PollKind.ANSWER and (self.poll is None or self.poll.kind is PollKind.ANSWER):
@@ -89,7 +87,6 @@ class Reports:
                 self.commits.add(poll.answered, vitals.commit_index)
 
     def take_scrape(self, scrape: NodeScrape) -> None:
-        """Take a scrape, successful or not."""
         self.metrics_hint, self.scraped = scrape.hint, True
         if (metrics := scrape.health) is None:
             return
@@ -111,19 +108,19 @@ class Reports:
         return index is not None and (self.vitals.applied_index or 0) >= index
 
     def responds_without_status(self) -> bool | None:
-        """For a node whose polls time out: whether it responds to other requests. Unknown at first."""
+        """Return whether a node whose polls time out responds to other requests; None at first."""
         if self.failed_at - self.failing_since < DOUBT_S:
             return None
         return self.check.responded_at >= max(self.check.at, self.failing_since)
 
     def serves(self, now: float, leader_since: float) -> bool | None:
-        """False after two failed checks in a row under the present leader."""
+        """Return whether linearizable reads succeed; False after two failed checks in a row under this leader."""
         if failures := sum(at > max(self.served_at, leader_since) for at in self.failed_checks):
             return False if failures > 1 else None
         return True if self.served_at > max(now - STALE_S, *self.failed_checks, -inf) else None
 
     def progresses(self, leaders_commits: CommitCounter) -> bool | None:
-        """Whether its applied index had caught up or was moving when it was last read."""
+        """Return whether the applied index had caught up or was moving when it was last read."""
         applied = self.vitals.applied_index
         if applied is None or (lag := leaders_commits.lag_of(applied, self.vitals_at)) is None:
             return None
@@ -133,12 +130,12 @@ class Reports:
         return False if still_s >= STALLED_S else None
 
     def reaches(self, peer_id: str, now: float, peer_failed_at: float) -> bool | None:
-        """Whether its metrics show a connection to a member. None if they are older than either one's last failure."""
+        """Return whether the metrics show a link to the peer; None if they predate either node's last failure."""
         up_since = max(self.failed_at, peer_failed_at)
         if self.metrics.live_peers is None or self.metrics_at < max(up_since, now - STALE_S):
             return None
         return peer_id in self.metrics.live_peers
 
     def missed_s(self, peer_id: str, peer_failed_at: float) -> float:
-        """For how long its metrics have shown no connection to a member while both were up, in seconds."""
+        """Return how long the metrics have shown no link to the peer while both nodes were up."""
         return self.metrics_at - max(self.failed_at, peer_failed_at, self.missing_since.get(peer_id, self.peers_since))

@@ -17,7 +17,7 @@ EXPIRY_WARNING_S = 14 * 24 * 3600
 def check_alarms(
     alarms: Sequence[Alarm], members: Sequence[MemberHealth], limits: HealthLimits
 ) -> Iterator[HealthFinding]:
-    """One finding per kind of alarm, however many members raised it."""
+    """Yield one finding per kind of alarm, however many members raised it."""
     for name, blocks_writes in sorted({(alarm.name, alarm.blocks_writes) for alarm in alarms}):
         raised_by = ", ".join(member.name for member in members if name in (member.alarms or ()))
         text = f"{name} alarm" + (f" on {raised_by}" if raised_by else "") + " blocks all writes" * blocks_writes
@@ -28,7 +28,6 @@ def check_alarms(
 
 
 def check_limits(member: MemberHealth, limits: HealthLimits) -> Iterator[HealthFinding]:
-    """Whether a member is within the system's limits."""
     name = member.name
     if (limit := limits.lag_entries) and (severity := _exceeded(member.lag_entries, limit)):
         text = f"{name} is {member.lag_entries:,} entries behind (limit {limit.warning:,.0f})"
@@ -59,7 +58,7 @@ def check_certificates(expiries: Sequence[Expiry], now: float) -> Iterator[Healt
 
 
 def check_setup(members: Sequence[MemberHealth], membership: Membership) -> Iterator[HealthFinding]:
-    """What is normal during maintenance, but should not stay."""
+    """Warn of mixed versions and an even number of voters, which are normal only during maintenance."""
     versions = sorted({member.version for member in members if member.version and member.id})
     if len(versions) > 1:
         text = f"members run different versions: {', '.join(versions)}"
@@ -74,7 +73,7 @@ def check_setup(members: Sequence[MemberHealth], membership: Membership) -> Iter
 def blind_spots(
     members: Sequence[MemberHealth], membership: Membership, metrics_hints: Mapping[str, str]
 ) -> Iterator[HealthFinding]:
-    """What could not be checked. ``metrics_hints``: how to get the missing metrics, by endpoint."""
+    """Yield what could not be checked. ``metrics_hints``: how to get the missing metrics, by endpoint."""
     if unlisted := ", ".join(member.name for member in members if not (member.endpoint or member.evidence.responds)):
         text, advice = f"not observed: {unlisted}", "Add them to --nodes, or use --discover."
         yield HealthFinding(Problem.NOT_OBSERVED, Severity.INFO, text, advice)

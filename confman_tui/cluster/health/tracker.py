@@ -59,7 +59,7 @@ _NONE_SEEN_TO_SERVE: Final = HealthFinding(
 
 
 class HealthTracker:
-    """Thread-safe. Only `assess` does any real work."""
+    """Stores the evidence about the members and assesses their health. Thread-safe; only `assess` is costly."""
 
     def __init__(self, limits: HealthLimits, *, checks: bool = False, links: bool = False) -> None:
         """``checks``: whether polls carry a `MemberCheck`. ``links``: whether scrapes list the connected peers."""
@@ -77,7 +77,7 @@ class HealthTracker:
         self._lock = RLock()
 
     def take_poll(self, poll: Poll) -> bool:
-        """Returns whether the endpoint reports other alarms than before, or its check has another result."""
+        """Record a poll, and return whether the endpoint's alarms or check result changed."""
         with self._lock:
             reports = self._reports[poll.node]
             alarms, served = set(reports.vitals.alarms or ()), reports.check.serves
@@ -87,7 +87,6 @@ class HealthTracker:
             return alarms != set(reports.vitals.alarms or ()) or served != reports.check.serves
 
     def take_scrape(self, scrape: NodeScrape) -> None:
-        """Take a scrape, successful or not."""
         with self._lock:
             self._reports[scrape.node].take_scrape(scrape)
 
@@ -104,12 +103,10 @@ class HealthTracker:
             reports.live_peers, reports.live_peers_at = member_ids, at
 
     def revision_of(self, endpoint: str) -> int | None:
-        """Return the revision in the endpoint's latest status."""
         with self._lock:
             return self._reports[endpoint].vitals.revision
 
     def assess(self, view: ClusterView) -> ClusterHealth:
-        """The health at the time of this view."""
         with self._lock:
             membership, has_leader = view.membership, view.leader is not None
             up = [self._reports[node.node] for node in view.nodes if node.state not in NO_ANSWER_STATES]
@@ -150,8 +147,7 @@ class HealthTracker:
         )
 
     def _service(self, view: ClusterView) -> tuple[bool, bool]:
-        """While we can't reach some node: whether a request has succeeded since the view last changed, and whether the
-        first check is still awaited."""
+        """Return (a request succeeded since the view changed, the first check is pending) if a node is unreachable."""
         if not any(node.state in FAILED_STATES for node in view.nodes):
             return False, False
         reports = [self._reports[node.node] for node in view.nodes]
@@ -237,7 +233,7 @@ class HealthTracker:
     def _unlisted(
         self, member: Member, view: ClusterView, up: Sequence[Reports], listed: Sequence[MemberHealth]
     ) -> MemberHealth:
-        """A missing connection shows that it is down. An open one shows nothing: a frozen process keeps it."""
+        """Assess an unlisted member. A missing link shows it is down; an open one proves nothing (frozen process)."""
         behind = self._behind.recent(view.membership, view.at)
         contacts = [
             reports.live_peers
@@ -259,7 +255,7 @@ class HealthTracker:
         return with_response(known, behind[member]) if member in behind else known
 
     def _knows_author(self, reports: Reports, behind: Iterable[Member]) -> bool:
-        """A member's metrics leave out itself. Through a balancer, they count once that member may have responded."""
+        """Return whether the member behind these metrics is known. It omits itself from its list of peers."""
         if (
             reports.poll is None
             or reports.poll.node not in self._behind.endpoints
@@ -296,7 +292,7 @@ class HealthTracker:
 
 
 def _name(member: Member, view: ClusterView) -> str:
-    """etcd does not require names to be unique."""
+    """Return a unique name for the member, since etcd allows duplicates."""
     shared = sum(other.name == member.name for other in view.membership.members) > 1
     return f"{member.name}-{member.id[:6]}" if shared else member.name
 

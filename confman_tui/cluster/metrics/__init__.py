@@ -1,1 +1,1 @@
-"""The history of the nodes' metrics, and the Prometheus endpoint of a watch."""
+"""The history of the nodes' metrics, and the Prometheus endpoint of the `watch` command."""

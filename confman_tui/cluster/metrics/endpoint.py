@@ -1,4 +1,4 @@
-"""Serves what a watch sees to Prometheus, over HTTP on a thread of its own."""
+"""Serves the `watch` command's observations to Prometheus, over HTTP on a thread of its own."""
 
 from __future__ import annotations
 
@@ -74,8 +74,7 @@ class _WatchCollector(Collector):
         yield from self._counters()
 
     def _counters(self) -> Iterator[Metric]:
-        """Later evidence can shorten a period without a leader or change an election's cause. Prometheus takes any
-        decrease for a restart, so what was once served is never taken back."""
+        """Yield counters that never decrease, even on later evidence: Prometheus would take that for a restart."""
         with self._lock:
             self._causes = self._watched.causes | self._causes
             self._without_leader_s = max(self._without_leader_s, self._watched.without_leader_s(self._clock()))
@@ -89,19 +88,10 @@ class _WatchCollector(Collector):
 
 
 class MetricsEndpoint:
-    """Serves from its creation until `close`."""
+    """The HTTP server for ``/metrics``, running from its creation until `close`."""
 
     def __init__(self, address: tuple[str, int], watched: Watched, asked: Callable[[], int], clock: Clock) -> None:
-        """
-        Args:
-            address: host and port; port 0 is a free one.
-            watched: what is served.
-            asked: gives the number of requests to the nodes so far.
-            clock: the program's clock.
-
-        Raises:
-            UsageError: the address can't be used.
-        """
+        """Listen at ``address`` (port 0 picks a free port); raises UsageError if that fails."""
         host, port = address
         registry = CollectorRegistry()
         registry.register(_WatchCollector(watched, asked, clock))
@@ -112,7 +102,6 @@ class MetricsEndpoint:
         self.url = f"http://{host_port(host, self._server.server_port)}/metrics"
 
     def close(self) -> None:
-        """Stop serving."""
         self._server.shutdown()
         self._server.server_close()
         self._thread.join()

@@ -9,7 +9,6 @@ import signal
 import sys
 
 EXIT_ORPHANED = 1
-"""Exit code of a child that found its program ended."""
 STDIN = 0
 STDOUT = 1
 STDERR = 2
@@ -19,11 +18,10 @@ _PR_SET_PDEATHSIG = 1
 
 
 def end_with_program() -> list[str]:
-    """Ask the kernel to kill this process when the program ends; end now if it already has. Signals that whoever
-    started the program had blocked are let in again, so that the program can end this process with one.
+    """Have the kernel kill this child when its parent ends, and return the arguments given to `start`.
 
-    To be called first in a child, before the slow imports. The signal exists on Linux only; elsewhere the child notices
-    the end of its standard input. Returns the arguments given to `start`.
+    Call this first, before slow imports. Exits at once if the parent is already gone. Also unblocks inherited signals,
+    so that the parent can stop the child. Outside Linux, the child only notices the end of its standard input.
     """
     if sys.platform == "linux":
         with contextlib.suppress(AttributeError, OSError):  # not every C library has it
@@ -35,8 +33,7 @@ def end_with_program() -> list[str]:
 
 
 def keep_output_for_messages() -> int:
-    """Reserve standard output for messages, and return a descriptor for them. Anything that libraries print goes to
-    standard error from now on."""
+    """Return a descriptor for the original stdout, and redirect whatever libraries print to stderr."""
     sink = os.dup(STDOUT)
     os.dup2(STDERR, STDOUT)
     return sink

@@ -22,14 +22,12 @@ if TYPE_CHECKING:
 _T = TypeVar("_T")
 
 CHUNK = 1 << 18
-"""Bytes to read at once."""
 
 log = logging.getLogger(__name__)
 _encoder = msgspec.json.Encoder()
 
 
 def line_of(message: object) -> bytes:
-    """Encode a message for a pipe."""
     return _encoder.encode(message) + b"\n"
 
 
@@ -41,13 +39,9 @@ def send(sink: int, message: object) -> None:
 
 
 def receive(source: int, kind: type[_T], within_s: float | None = None) -> _T:
-    """The next message from a descriptor. Reads no byte beyond it.
+    """Return the next message from a descriptor, without reading beyond it.
 
-    Raises:
-        EOFError: the pipe has ended.
-        TimeoutError: it did not come within the time.
-        ValueError: it is not of this kind.
-        OSError: the pipe can't be read.
+    Raises EOFError at the pipe's end, TimeoutError, ValueError for a message of another type, or OSError.
     """
     deadline = time.monotonic() + within_s if within_s is not None else None
     poll = select.poll()
@@ -64,7 +58,7 @@ def receive(source: int, kind: type[_T], within_s: float | None = None) -> _T:
 
 
 def incoming(source: int, kind: Any) -> Iterator[Any]:
-    """The messages from a descriptor until it ends. Raises OSError."""
+    """Yield the messages from a descriptor until its end. Raises OSError."""
     cutter = MessageCutter(kind)
     while data := os.read(source, CHUNK):
         yield from cutter.feed(data)
@@ -79,7 +73,7 @@ class MessageCutter:
         self._rest = b""
 
     def feed(self, data: bytes) -> Iterator[Any]:
-        """The messages that are complete now. Invalid lines are skipped and logged."""
+        """Yield the messages that ``data`` completes. Invalid lines are logged and skipped."""
         *lines, self._rest = (self._rest + data).split(b"\n")
         for line in lines:
             try:
@@ -102,14 +96,10 @@ class MessagePipe:
         on_message: Callable[[Any], None],
         on_end: Callable[[], None],
     ) -> None:
-        """
-        Args:
-            loop: reads and writes.
-            source: descriptor to read from.
-            sink: descriptor to write to; None: nothing is written.
-            kind: the type, or the union of types, of the messages that come.
-            on_message: called with each message. Its errors go to the loop's exception handler, and reading continues.
-            on_end: called at the end of the source. Neither is called after `close`.
+        """Read messages of the type or union ``kind`` from the descriptor ``source``; write to ``sink`` unless None.
+
+        Errors of ``on_message`` go to the loop's exception handler, and reading continues. ``on_end`` is called at the
+        end of the source. Neither is called after `close`.
         """
         self._loop = loop
         self._source = source
@@ -125,8 +115,7 @@ class MessagePipe:
         loop.add_reader(source, self._read)
 
     def send(self, *messages: object) -> None:
-        """Write messages as soon as the pipe accepts them; without arguments, continue with the unwritten rest. If
-        nobody reads, they are dropped."""
+        """Queue messages and write as much as the pipe accepts. Messages are dropped if the reader is gone."""
         if self._sink is None:
             return
         for message in messages:

@@ -31,12 +31,11 @@ from confman_tui.core.lacking import Lack
 from confman_tui.core.secret_variables import SECRET_VARIABLES
 
 LEFT_OUT = ("CONFMAN", "LOCUST_")
-"""Prefixes of environment variables that children don't get: this program's, which include the API key, and Locust's,
-which would change its behaviour in a worker."""
+"""Ours include the API key, and Locust's would change a worker's behaviour."""
 KILLED_WITHIN_S = 5.0
-"""How long to wait for a killed process; only a hanging system takes longer."""
+"""Only a hanging system takes longer to end a killed process."""
 _ABOUT_TO_END_S = 0.2
-"""How long to wait for its exit code after its pipes were closed, which happens a moment earlier."""
+"""A child's pipes close a moment before its exit code is available."""
 
 
 class ChildProcess(subprocess.Popen[bytes]):
@@ -44,16 +43,15 @@ class ChildProcess(subprocess.Popen[bytes]):
 
     @property
     def command_line(self) -> str:
-        """In the form of a shell command."""
         return shlex.join(cast(Sequence[str], self.args))
 
     def send(self, message: object) -> None:
-        """Write a message to its standard input; waits while the pipe is full. Raises OSError."""
+        """Write a message to the child's standard input, blocking while the pipe is full. Raises OSError."""
         assert self.stdin is not None
         pipes.send(self.stdin.fileno(), message)
 
     def how_it_ended(self) -> str:
-        """How the process ended, in words: by which signal, or with which exit code."""
+        """Describe how the process ended: by which signal, or with which exit code."""
         with contextlib.suppress(subprocess.TimeoutExpired):
             self.wait(_ABOUT_TO_END_S)
         code = self.returncode
@@ -67,11 +65,11 @@ class ChildProcess(subprocess.Popen[bytes]):
             return f"it was killed by signal {-code}"
 
     def close_input(self) -> None:
-        """Close its standard input, which ends it."""
+        """Close the child's standard input, which makes the child exit."""
         _close(self.stdin)
 
     def end(self, within_s: float) -> None:
-        """Close its standard input and wait for it to end; kill it if that takes too long."""
+        """Close the child's standard input, and kill the child unless it exits in time."""
         self.close_input()
         with contextlib.suppress(subprocess.TimeoutExpired):
             self.wait(within_s)
@@ -95,19 +93,11 @@ def start(
     inherit: Sequence[int] = (),
     command: Sequence[str] | None = None,
 ) -> ChildProcess:
-    """Start ``python -P -m MODULE PID ARGUMENTS``, where PID is this program's process id. Any thread may call it.
+    """Start ``python -P -m MODULE PID ARGUMENTS`` with this program's pid, from any thread. Raises OSError.
 
-    Args:
-        module: a module of this package, which calls `inside.end_with_program` first.
-        arguments: every user of the machine can read them, so secrets must go through the pipe instead.
-        output: descriptor of a file for the standard output and error; None: a pipe takes the output, and errors are
-            dropped.
-        own_session: whether it gets a session of its own and not only a process group.
-        inherit: further descriptors that it keeps.
-        command: replaces the whole command line (tests).
-
-    Raises:
-        OSError: it can't be started.
+    The module must call `inside.end_with_program` first. Every user of the machine can read ``arguments``, so secrets
+    must go through the pipe. ``output`` is a descriptor for stdout and stderr; with None, stdout is a pipe and stderr
+    is dropped. ``inherit`` lists further descriptors to pass on. Tests replace the whole command line with ``command``.
     """
     make = functools.partial(
         ChildProcess,
@@ -130,8 +120,7 @@ def start(
 
 
 def environment() -> dict[str, str]:
-    """The environment of a child: this process's without `LEFT_OUT` and credentials, and with this copy of the package
-    on its path even if it is not installed."""
+    """Return a child's environment: no `EXCLUDED_ENV_PREFIXES` or credentials, and this package on the path."""
     kept = {name: os.environ[name] for name in os.environ.keys() - SECRET_VARIABLES if not name.startswith(LEFT_OUT)}
     root = Path(confman_tui.__file__).resolve().parent.parent
     # An installed package is found anyway, and its folder must not come before the standard library.

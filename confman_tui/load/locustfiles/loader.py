@@ -55,7 +55,6 @@ def load(job: Load) -> Any:
 
 
 def _options(job: Load) -> argparse.Namespace:
-    """Return what Locust's command line would hold for this run: listeners read it."""
     plan, parser = job.plan, argument_parser.get_empty_argument_parser(default_config_files=[])
     argument_parser.setup_parser_arguments(parser)  # type: ignore[no-untyped-call]
     options: argparse.Namespace = parser.parse_args(args=["-f", plan.workload.locustfile, "--headless"])

@@ -1,4 +1,4 @@
-"""Counts the requests and exceptions of a locustfile's users, in a worker. All that the file can name is bounded."""
+"""Counts the requests and exceptions of a locustfile's users, in a worker, with limits on distinct names and texts."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ MAX_NAMES, MAX_ERROR_TEXTS, MAX_TRACEBACKS, MAX_FRAMES = 50, 40, 10, 10
 OTHER = "(other)"
 """Replaces the names and texts beyond those limits."""
 ELSEWHERE = "elsewhere"
-"""Stands for the node of a request that went to none of the cluster's addresses."""
+"""The node of a request that went to none of the cluster's addresses."""
 _READ_METHODS = frozenset(("GET", "HEAD", "OPTIONS", "LIST", "READ"))
 _TROUBLE = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT))
 
 
 class Meter:
-    """A listener of Locust's events, and the source of a worker's seconds."""
+    """Listens to Locust's events and produces a worker's per-second counts."""
 
     schedule: Schedule | None = None
     """A locustfile is always a closed loop."""
@@ -44,16 +44,13 @@ class Meter:
         self.recorder = Recorder(now())
         self.stalls = StallMeter()
         self.in_flight: dict[int, float] = {}
-        """When each user's present HTTP request began."""
         self.users: dict[Any, tuple[int, Any]] = {}
         """Number and user, by greenlet."""
         self.nodes: dict[str, str] = {}
-        """Short names by base URL."""
         self.trouble = ""
         """A failure that suggests an outage, until the worker has reported it."""
         self.errors: dict[tuple[str, ...], TaskError] = {}
         self.unsent: Any = RequestStats(use_response_times_cache=False)
-        """Locust's statistics since the last report."""
         self._logs = [(one.log_request, one.log_error) for one in (stats, self.unsent)]
         stats.log_request = stats.log_error = lambda *_: None
         self._secret = plan.api_key
@@ -63,7 +60,6 @@ class Meter:
         self._last_error: BaseException | None = None
 
     def set_nodes(self, nodes: tuple[str, ...]) -> None:
-        """Set the nodes to which requests are attributed."""
         self.nodes = dict(short_names(nodes))
 
     def shown(self, text: object, longest: int = 200) -> str:
@@ -71,7 +67,7 @@ class Meter:
         return plain(str(text).replace(self._secret, "(hidden)") if self._secret else str(text), longest)
 
     def timed(self, request: Callable[..., Any], number: int) -> Callable[..., Any]:
-        """Wrap an HTTP client's ``request``: Locust has no event for a request's start, so one that hangs is unseen."""
+        """Wrap an HTTP client's ``request`` to notice hanging requests: Locust has no event for a request's start."""
 
         @wraps(request)
         def timed_request(*arguments: Any, **keywords: Any) -> Any:
@@ -85,13 +81,11 @@ class Meter:
         return timed_request
 
     def oldest_s(self, at: float) -> float:
-        """Return the age of the oldest request in flight, or 0."""
         return max(0.0, at - next(iter(self.in_flight.values()), at))
 
     def on_request(
         self, request_type: Any, name: Any, response_time: Any, response_length: Any, exception: Any = None, **more: Any
     ) -> None:
-        """Count one of Locust's request events."""
         method, name, label, kind = self._rows.get((request_type, name)) or self._new_row(request_type, name)
         number, user = self.users.get(getcurrent(), (None, None))
         url = more.get("url") or f"{getattr(user, 'host', '')}/"
@@ -120,7 +114,7 @@ class Meter:
                 self.stalls.thinks(number, at)
 
     def _new_row(self, request_type: Any, name: Any) -> tuple[str, str, str, str]:
-        """Return method, name, both as one label, and whether it counts as a GET or a PUT."""
+        """Return the statistics row of a new request name: method, name, both as one label, and "GET" or "PUT"."""
         kind = "GET" if str(request_type).upper() in _READ_METHODS else "PUT"
         if len(self._rows) >= MAX_NAMES:
             return "", OTHER, OTHER, kind

@@ -28,11 +28,11 @@ from confman_tui.workloads.data.key_registry import write_registry
 IMPORT_S = 60.0
 """Time limit of a file's import, and of its ``init`` listeners."""
 MAX_OUTPUT = 1 << 20
-"""Bytes of a worker's output that are saved: the last ones."""
+"""Only the end of a worker's output is saved."""
 
 
 class WorkerProcess:
-    """One worker. Used on one thread, whose hub goes on while a method waits."""
+    """The program's handle on one locustfile worker. Used on one thread; waiting methods yield to its hub."""
 
     def __init__(self, plan: RunPlan, index: int, registry_file: str) -> None:
         """Start the process, which begins to import the file. Raises WorkerError."""
@@ -58,7 +58,6 @@ class WorkerProcess:
         self.send(protocol.Load(replace(plan, csv_prefix=None), index, registry_file, anchor()))
 
     def send(self, message: protocol.Message) -> None:
-        """Send a message. That the worker is gone is noticed by whoever reads its messages."""
         with contextlib.suppress(OSError):
             protocol.send(self._connection, message)
 
@@ -74,7 +73,6 @@ class WorkerProcess:
         return loaded.digest
 
     def how_it_ended(self) -> str:
-        """Return the exit code or signal in words, with the last line of output."""
         self._reader.join(0.5)
         last_line = self.output.strip().rpartition("\n")[2]
         return self.process.how_it_ended() + f" ({plain(last_line, 200)})" * bool(last_line)
@@ -100,7 +98,6 @@ class WorkerProcess:
             os.killpg(self.process.pid, signal.SIGKILL)
 
     def close(self) -> None:
-        """Kill the worker, read the rest of its output, and free its descriptors."""
         self.kill()
         self.process.end(0.0)
         self._reader.join(0.2)
@@ -111,10 +108,9 @@ class WorkerProcess:
 
 
 def check_locustfiles(settings: Settings) -> None:
-    """Import each file in a worker, with a stand-in for the key registry, as nothing is seeded yet.
+    """Import each file in a worker, with a dummy key registry, as nothing is seeded yet.
 
-    Raises:
-        UsageError: a file can't be imported, or uses what is not supported.
+    Raises UsageError if a file can't be imported, or uses what is not supported.
     """
     namespaces = namespaces_of(TIERS[settings.tier])
     with tempfile.TemporaryDirectory(prefix="confman-tui-") as folder:

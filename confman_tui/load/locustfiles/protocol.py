@@ -30,7 +30,7 @@ class Loaded(Struct, tag=True):
 
 
 class Report(Struct, tag=True):
-    """One second of a worker's run."""
+    """A worker's counts for one second of the run."""
 
     number: int
     last: bool
@@ -56,7 +56,6 @@ _decode = msgspec.msgpack.Decoder(Message).decode
 
 
 def send(connection: Any, message: Message) -> None:
-    """Write one message to a socket. Raises OSError."""
     data = msgspec.msgpack.encode(message)
     connection.sendall(len(data).to_bytes(4) + data)
 

@@ -1,4 +1,4 @@
-"""One run of a locustfile, on the engine's thread: directs the workers and merges their seconds."""
+"""One run of a locustfile, on the engine's thread: directs the workers and merges their per-second counts."""
 
 from __future__ import annotations
 
@@ -30,13 +30,12 @@ STOP_S = 4.0
 TEARDOWN_S = 15.0
 """How long ``on_stop`` and the file's listeners may take after that."""
 _HURRIED_S = 1.5
-"""Both limits together when the program is ending."""
+"""Replaces both limits when the program is exiting."""
 _EXIT_S = 1.0
-"""Time for the file's ``atexit`` handlers."""
 
 
 class LocustfileRun:
-    """The engine calls `load`, then `attach` and `execute` as for any run, and `close` if it never begins."""
+    """Runs a locustfile in workers. The engine calls `load`, `attach` and `execute`, or `close` if it never begins."""
 
     def __init__(self, board: TargetBoard, on_notice: Callable[[str], None]) -> None:
         self.began: float | None = None
@@ -71,14 +70,13 @@ class LocustfileRun:
         return digest
 
     def attach(self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None) -> None:
-        """Take the final plan and the receivers of the results."""
         self._plan = plan
         self._on_sample = on_sample
         self._report_trouble: Callable[[str], None] = getattr(observer, "trouble", lambda what: None)
 
     @property
     def health(self) -> EngineHealth:
-        """Any thread."""
+        """The run's current state; safe to read from any thread."""
         seconds = [report.counts for report in tuple(self._latest.values())]
         users, in_flight = sum(one.users for one in seconds), sum(one.in_flight for one in seconds)
         return EngineHealth(self.began is not None, self._end.is_set(), users, in_flight)
@@ -98,7 +96,6 @@ class LocustfileRun:
         """Do nothing: a locustfile sets its own pace."""
 
     def set_targets(self, targets: Targets) -> None:
-        """Move the users to their nodes, once they run."""
         if self.began is not None:
             self._send(UseTargets(targets))
 
@@ -107,13 +104,12 @@ class LocustfileRun:
             worker.send(message)
 
     def close(self) -> None:
-        """End the workers."""
         workers, self._workers = self._workers, []
         for worker in workers:
             worker.close()
 
     def execute(self) -> RunOutcome:
-        """Run the users to the end. Raises what broke in a greenlet of the run, or in ``on_sample``."""
+        """Run the users to the end. Re-raises an error from a greenlet of the run, or from ``on_sample``."""
         plan, workers, prefix = self._plan, self._workers, self._plan.csv_prefix
         files = CsvFiles(self._environment, prefix, full_history=plan.full_history) if prefix is not None else None
         greenlets = [gevent.spawn(files.write_each_second)] if files is not None else []
@@ -166,7 +162,6 @@ class LocustfileRun:
         )
 
     def _wait_for(self, readers: list[Any], since: float) -> None:
-        """Wait for the workers to finish, and give up those that take too long."""
         for worker, reader in zip(self._workers, readers, strict=True):
             while not reader.ready():
                 stopped = worker.name in self._latest and self._latest[worker.name].last
@@ -213,7 +208,6 @@ class LocustfileRun:
                 self._exit_codes[worker] = code
 
     def _merged_errors(self) -> tuple[TaskError, ...]:
-        """Return the exceptions of all workers, the most frequent first."""
         merged: dict[object, TaskError] = {}
         for error in (error for errors in self._errors.values() for error in errors):
             key = error.message.partition(":")[0], error.frames

@@ -79,7 +79,7 @@ class Runner(LocalRunner):
             kind.ssl_context_factory, kind.insecure = staticmethod(lambda *_, **__: context), tls.insecure
         kind.host = self._route(self._targets, number) or self.environment.host
         user = kind(self.environment)
-        user.host = user.host  # its own from now on
+        user.host = user.host  # copies the class attribute to the instance
         if isinstance(user, locust.HttpUser | locust.FastHttpUser):
             client: Any = user.client
             if hasattr(client, "request"):
@@ -118,7 +118,6 @@ class Worker:
         return False
 
     def serve(self, messages: Iterator[Any]) -> None:
-        """Wait for the start, run to the end, and let the file's listeners finish."""
         environment, runner = self._environment, self._runner
         for message in messages:
             if isinstance(message, UseTargets):
@@ -192,7 +191,6 @@ class Worker:
 
 
 def main(descriptor: int) -> None:
-    """Import the file, report the result, and serve one run."""
     os.set_inheritable(descriptor, False)
     connection = socket.socket(fileno=descriptor)
     messages = incoming(connection)

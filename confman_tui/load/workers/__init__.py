@@ -1,1 +1,2 @@
-"""Load from several processes: Locust's own master and workers, with exact figures and every write recorded."""
+"""Generates load from several processes with Locust's master and workers, with exact metrics and every write
+recorded."""

@@ -1,8 +1,8 @@
-"""The difference between a worker's clock and its master's.
+"""Estimates the difference between a worker's clock and its master's.
 
-Processes of one machine share its monotonic clock, so that a local worker knows the difference exactly. One from
-elsewhere asks: it notes when it asked and when the answer came, and takes the master's reading for the middle
-(Cristian's algorithm); of several answers the quickest is the best, and wrong by at most half its round trip.
+A local worker shares the machine's monotonic clock, and so knows the difference exactly. A remote worker requests the
+master's time and assumes that it was read halfway through the round trip (Cristian's algorithm). The fastest of several
+round trips is used; its error is at most half its duration.
 """
 
 from __future__ import annotations
@@ -13,11 +13,11 @@ from collections import deque
 from confman_tui.core.clock import now
 
 _KEPT_S = 60.0
-"""Clocks drift, so older answers are dropped."""
+"""Clocks drift, so older readings are dropped."""
 
 
 def anchor() -> float:
-    """What this process's clock adds to the machine's monotonic clock, in seconds."""
+    """Return the seconds that this process's clock adds to the machine's monotonic clock."""
     return now() - time.monotonic()
 
 
@@ -25,17 +25,14 @@ class ClockOffset:
     """Seconds to add to this process's clock to read the master's."""
 
     def __init__(self, master_anchor: float | None = None) -> None:
-        """``master_anchor``: the master's `anchor`, if it runs on the same machine; None: the master is asked for its
-        time."""
+        """``master_anchor`` is the master's `clock_anchor` if it runs on this machine, or else None."""
         self._answers: deque[tuple[float, float, float]] = deque()
         self.fixed = master_anchor is not None
-        """The difference is known exactly, and the master need not be asked."""
         self.seconds = master_anchor - anchor() if master_anchor is not None else 0.0
         self.uncertainty_s = 0.0 if self.fixed else float("inf")
-        """The greatest possible error, without drift."""
 
     def on_answer(self, asked: float, master: float, answered: float) -> None:
-        """The master answered. ``asked`` and ``answered`` are this process's times, ``master`` the answer's."""
+        """Update the offset from one round trip. ``sent_at`` and ``received_at`` are on this process's clock."""
         if self.fixed or answered < asked:
             return
         answers = self._answers

@@ -1,8 +1,7 @@
-"""Locust's messages between master and workers, each field within bounds before anything takes it.
+"""Decodes Locust's messages between master and workers, and checks each field's bounds before it is used.
 
-A message of Locust's is MessagePack: its kind, its data, and the sender's name. This module defines the kinds and what
-their data may be; anything else is `NoMessage`. This program's own messages (`messages`) travel inside, already
-checked.
+A Locust message is MessagePack: its kind, its data, and the sender's name. This module defines the allowed kinds and
+data; anything else raises `InvalidMessage`. This program's own `messages` travel inside, and are checked too.
 """
 
 from __future__ import annotations
@@ -21,12 +20,11 @@ from confman_tui.load.workers.messages import Kind
 from confman_tui.settings.values import MAX_USERS
 
 MOST_FROM_WORKER = 1 << 20
-"""Bytes of one message; libzmq drops the connection that brings a longer one."""
+"""libzmq drops a connection that sends a longer message."""
 MOST_FROM_MASTER = 32 << 20
 """A plan of a hundred thousand keys takes 5 MB."""
 _LONGEST_NAME = 255
 _MOST_ANSWERS = 2_000_000
-"""Requests that one report may count."""
 
 _Name = Annotated[str, Meta(max_length=300)]
 _Users = Annotated[int, Meta(ge=0, le=MAX_USERS)]
@@ -47,7 +45,7 @@ class NoMessage(Exception):
 
 
 class Hello(TypedDict):
-    """See `Kind.HELLO`."""
+    """A worker's first message, with which it asks to join."""
 
     version: Annotated[str, Meta(max_length=40)]
     protocol: Annotated[int, Meta(ge=0, le=10**6)]
@@ -137,8 +135,7 @@ _FROM_WORKER: dict[str, Any] = {
     "exception": _Exception,
     "quit": None,
 }
-"""Those of Locust's kinds that this program's workers send: neither ``logs`` nor ``locustfile``, which asks for a
-file."""
+"""The kinds that our workers send. Locust's ``logs`` and ``locustfile`` (a request for a file) are not allowed."""
 _FROM_MASTER: dict[str, Any] = {
     Kind.REFUSED: Annotated[str, Meta(max_length=300)],
     Kind.WAIT: Annotated[str, Meta(max_length=300)] | None,
@@ -159,7 +156,7 @@ _from_master = {kind: msgspec.msgpack.Decoder(data).decode for kind, data in _FR
 
 
 def connection_id(address: bytes) -> str | None:
-    """The name of a worker's connection; None where it does not have the form that Locust gives."""
+    """Return the name of a worker's connection, or None if it does not have the form that Locust uses."""
     try:
         name = address.decode()
     except UnicodeDecodeError:
@@ -168,21 +165,11 @@ def connection_id(address: bytes) -> str | None:
 
 
 def from_worker(client_id: str, data: bytes) -> Message:
-    """Decode and check a worker's message. ``client_id`` is the connection's name, which replaces the sender's name in
-    the message.
-
-    Raises:
-        NoMessage: it is not valid.
-    """
+    """Decode a worker's message, with ``client_id`` in place of the sender it claims. Raises InvalidMessage."""
     return _message(data, _from_worker, messages.from_worker, client_id)
 
 
 def from_master(data: bytes) -> Message:
-    """Decode and check the master's message.
-
-    Raises:
-        NoMessage: it is not valid.
-    """
     return _message(data, _from_master, messages.from_master, None)
 
 

@@ -1,4 +1,4 @@
-"""``confman-tui worker``: makes load for a benchmark on another machine until its master ends."""
+"""``confman-tui worker``: generates load for a benchmark on another machine until its master ends."""
 
 from __future__ import annotations
 
@@ -20,13 +20,10 @@ from confman_tui.systems.interface import Account
 
 
 def run_worker(settings: Settings) -> int:
-    """Join the master, make the load that it asks for, and say on stderr what happens. Returns the exit code.
+    """Join the master, generate its load, report on stderr, and return the exit code. Main thread only (signals).
 
-    Must be called on the main thread, because of the signals.
-
-    Raises:
-        UsageError: it has no token, or its nodes are malformed or not those of the master.
-        ClusterError: a node's certificate is not accepted here.
+    Raises UsageError without a token or for nodes that are malformed or not the master's, and ClusterError for a node's
+    certificate that is not accepted here.
     """
     assert settings.master is not None
     host, port = settings.master
@@ -70,7 +67,6 @@ def run_worker(settings: Settings) -> int:
 
 
 def _say(text: str) -> None:
-    """Print one line; a closed stream does not end the worker."""
     with contextlib.suppress(OSError, ValueError):
         sys.stderr.write(text + "\n")
         sys.stderr.flush()

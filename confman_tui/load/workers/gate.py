@@ -1,16 +1,14 @@
-"""A connection at the master's port, through which bytes reach libzmq no faster than it gives out whole messages.
+"""Bounds the memory that one connection to the master's port can occupy in libzmq.
 
-libzmq gives out a message when its last part has come. It bounds the size of a part (``ZMQ_MAXMSGSIZE``), but neither
-the number of parts nor their sum, and none of its other options does (``ZMQ_RCVHWM`` counts whole messages). So this
-program listens at the port instead of libzmq, and forwards what comes in to a ROUTER that serves this connection alone,
-through a pair of Unix sockets that nobody else can connect to. `Connection.held` counts the forwarded bytes that have
-not come out as part of a whole message; at `MOST_HELD` nothing more is forwarded until a message comes out. That is
-twice the largest message, so it always contains a whole one unless a message never ends. An honest worker therefore
-waits only as long as the master needs, and a hostile one can't exceed the bound, however fast it sends and however busy
-this program's threads are.
+libzmq delivers a message when its last part has arrived. It bounds the size of a part (``ZMQ_MAXMSGSIZE``), but no
+option bounds the number of parts or their sum (``ZMQ_RCVHWM`` counts whole messages). So this program listens at the
+port itself, and forwards each connection to a ROUTER of its own through a private pair of Unix sockets. Forwarding
+pauses while `MAX_BUFFERED_BYTES` have gone in that have not come out as whole messages. That is twice the largest
+message, so the buffer always contains a whole message unless one never ends. An honest worker therefore waits only as
+long as the master needs, and a hostile one can't exceed the bound, however fast it sends and however busy this
+program's threads are.
 
-Each connection has its own ROUTER, so that the sender of a message is certain, and closing the connection frees all
-that libzmq holds of it.
+With one ROUTER per connection, a message's sender is certain, and closing a connection frees all its buffers.
 """
 
 from __future__ import annotations
@@ -30,23 +28,20 @@ from confman_tui.load.workers.envelope import MOST_FROM_WORKER
 from confman_tui.load.workers.listeners import private_pair
 
 HANDSHAKE_S = 5.0
-"""A connection whose handshake takes longer is dropped."""
 MOST_HELD = 2 * MOST_FROM_WORKER
-"""Most bytes of one connection that libzmq may hold; as empty parts they take 9 MB of memory."""
+"""The limit per connection. As empty parts, this many bytes take 9 MB of memory."""
 MOST_IN_HANDSHAKE = 4096
-"""The same before the other side has proved that it has the token; an honest worker sends some 900 bytes until then."""
+"""The limit until the peer has proved that it has the token; an honest worker sends some 900 bytes until then."""
 ENDLESS = f"a message that goes on after {MOST_HELD >> 10} KB"
 CHUNK = 1 << 16
-"""Bytes forwarded at a time."""
 _SIGNATURE = 10
-"""Bytes that a ZMTP connection begins with (rfc.zeromq.org/spec/23); the first one is 0xFF."""
+"""The length of the signature that a ZMTP connection begins with (rfc.zeromq.org/spec/23); its first byte is 0xFF."""
 _UNTIL_READY = 64 + 170
 """Bytes of the master's greeting and WELCOME (rfc.zeromq.org/spec/26, a header of 2 with it). Next it sends READY, but
 only to a worker that has the token."""
 _LOOKS = 15
 LOOKS_S = 1.5
-"""A message counts as endless after this many checks in a row, and this many seconds, in which nothing came out of a
-full connection."""
+"""A message counts as endless when a full connection delivers nothing for this long and `_STUCK_CHECKS` checks."""
 _END_S = 5.0
 """How long libzmq may take to read the rest after a connection has ended."""
 _DRAIN_S = 0.005
@@ -57,81 +52,69 @@ _numbers = itertools.count()
 
 
 class BadSender(Exception):
-    """A connection is to be closed; the text says why."""
+    """A connection must be closed because of what it sent; the text says why."""
 
 
 class Gatekeeper(Protocol):
-    """The owner of the port."""
+    """The owner of the master's port, which receives the messages and events of its connections."""
 
     context: Any
-    """ZeroMQ's."""
     secret: bytes
     """The secret key of CURVE, in Z85."""
 
     @property
-    def behind(self) -> bool:
-        """Whether there are messages that were not taken yet."""
+    def behind(self) -> bool: ...
 
     def make_room(self, connection: Connection) -> None:
-        """More bytes are about to be forwarded for a connection.
-
-        Raises:
-            BadSender: the connection is not allowed any more.
-        """
+        """Make room for more bytes from a connection. Raises BadSender if the connection is no longer allowed."""
 
     def on_message(self, connection: Connection, data: bytes) -> None:
-        """A whole message has arrived. Waits until there is room for it; its consumer calls `Connection.taken`."""
+        """Queue a whole message, waiting for room. Its consumer must call `GatedConnection.on_consumed`."""
 
     def on_bad(self, connection: Connection, why: str) -> None:
-        """A connection is closed because it sent something that no worker sends."""
+        """Handle a connection that is being closed because it sent something that no worker sends."""
 
     def on_closed(self, connection: Connection, *, refused: bool) -> None:
-        """A connection has ended; ``refused`` if libzmq rejected it, for a missing token or another protocol."""
+        """Handle a connection's end; ``refused`` if libzmq rejected it for a missing token or another protocol."""
 
 
 def on_the_wire(size: int) -> int:
-    """Bytes that a part of this size takes at least: CurveZMQ puts 33 around it (rfc.zeromq.org/spec/26: name, nonce,
-    box, flags), and ZMTP 2 or 9 before that (rfc.zeromq.org/spec/23)."""
+    """Return the minimum bytes that a message part of this size takes on the wire.
+
+    CurveZMQ adds 33 (rfc.zeromq.org/spec/26: name, nonce, box, flags), and ZMTP 2 or 9 (rfc.zeromq.org/spec/23).
+    """
     return size + 33 + (2 if size + 33 <= 255 else 9)
 
 
 class Connection:
-    """Made and called on a hub's thread, where its greenlets live until one of the sides ends it."""
+    """One accepted connection, forwarded to its own ROUTER within the byte limit. Used on one hub's thread."""
 
     def __init__(self, outer: Any, keeper: Gatekeeper) -> None:
-        """``outer`` is the accepted socket, one of gevent's."""
         self.number = next(_numbers)
-        """Numbers rise with each new connection."""
         self.held = 0
-        """Bytes forwarded to libzmq that are not yet part of a message that was taken."""
+        """Bytes forwarded to libzmq that are not yet part of a consumed message."""
         self.shaken = False
-        """The other side has proved that it has the token."""
         self.client_id: str | None = None
-        """Its name according to its first whole message; None before that, and where it does not have the form that
-        Locust gives."""
+        """The name from the connection's first whole message; None before that, or if the name is malformed."""
         self.closed = False
         self._address = b""
         self._keeper = keeper
         self._outer = outer
         self._inner_end: Any = None
-        """This program's side of the pair of sockets."""
         self._inner: Any = None
-        """The ROUTER."""
         self._sent_back = 0
         self._giving = False
-        """A message has come out and waits for room."""
+        """Whether a whole message is waiting for room in the gatekeeper's queue."""
         self._ending = False
-        """The other side ended it."""
         self._dropped = False
-        """libzmq ended it: the token was missing, or what came was not ZeroMQ's protocol, or too large."""
+        """Whether libzmq ended the connection, for a missing token, another protocol or an oversized part."""
         self._moved = Event()
-        """Set when something came out, or the connection ends."""
+        """Set when buffer space is freed, or the connection ends."""
         self._in: Any = gevent.spawn(self._live)
         self._out: Any = None
         self._reader: Any = None
 
     def taken(self, size: int) -> None:
-        """A message of ``size`` bytes was taken."""
         self.held = max(0, self.held - on_the_wire(size))
         self._moved.set()
 
@@ -140,14 +123,14 @@ class Connection:
         self._inner.send_multipart([self._address, data])
 
     def flush(self, linger_ms: int) -> Any:
-        """Send only what is queued; returns a greenlet that ends when that is done."""
+        """Stop reading and send what is queued. Return a greenlet that ends when that is done."""
         if self._inner is not None:
             self._reader.kill(block=False)
             self._inner.close(linger=linger_ms)
         return self._out
 
     def close(self, *, refused: bool = False) -> None:
-        """End the connection at once, and free what libzmq holds of it."""
+        """End the connection at once, and free its buffers in libzmq."""
         if self.closed:
             return
         self.closed = True
@@ -197,12 +180,7 @@ class Connection:
         self._reader = gevent.spawn(self._read)
 
     def _carry_in(self, data: bytes) -> None:
-        """Forward bytes from the other side to libzmq until either ends the connection.
-
-        Raises:
-            BadSender: the bytes never make a whole message.
-            OSError: either side ended it.
-        """
+        """Forward the peer's bytes until either side closes (OSError). Raises BadSender for an endless message."""
         while data and not self._out.ready():
             self._keeper.make_room(self)
             self.held += len(data)
@@ -211,7 +189,6 @@ class Connection:
             data = self._outer.recv(max(1, min(CHUNK, self._room)))
 
     def _carry_out(self) -> None:
-        """Forward bytes from libzmq to the other side until either ends the connection."""
         with contextlib.suppress(OSError):
             while data := self._received():
                 self._sent_back += len(data)
@@ -225,7 +202,6 @@ class Connection:
         self._moved.set()
 
     def _received(self) -> bytes:
-        """The next bytes from libzmq; empty once it has ended the connection."""
         data = b""
         with contextlib.suppress(OSError):
             data = self._inner_end.recv(CHUNK)
@@ -233,7 +209,6 @@ class Connection:
         return data
 
     def _read(self) -> None:
-        """Take the messages that libzmq gives out."""
         inner = self._inner
         with contextlib.suppress(zmq.ZMQError):
             while True:
@@ -253,7 +228,7 @@ class Connection:
         return (MOST_HELD if self.shaken else MOST_IN_HANDSHAKE) - self.held
 
     def _wait_for_room(self) -> None:
-        """Raises BadSender."""
+        """Wait until the buffer has room. Raises BadSender if it stays full without a whole message."""
         looks = 0
         while self._room <= 0 and not self._out.ready():
             self._moved.clear()
@@ -267,11 +242,10 @@ class Connection:
 
     @property
     def _unread(self) -> bool:
-        """Whether a whole message waits for room."""
         return self._giving or bool(self._inner.getsockopt(zmq.EVENTS) & zmq.POLLIN)
 
     def _finish(self) -> None:
-        """Take the messages that were complete before the end."""
+        """Deliver the messages that were complete before the peer closed the connection."""
         self._ending = True
         with contextlib.suppress(OSError):
             self._inner_end.shutdown(socket.SHUT_WR)

@@ -1,6 +1,6 @@
-"""The messages at the master's port: which workers may join, and which messages are accepted from whom.
+"""Decides which workers may join the master, and which of their messages are accepted.
 
-A worker that sends something no worker sends is dropped and reported once, and the run goes on with the others.
+A worker that sends an invalid message is dropped and reported once, and the run goes on with the others.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ _LONGEST_TRACEBACK = 10_000
 
 
 class Intake:
-    """Takes what the master's socket receives; see `confman_tui.load.workers.locust_master.MessageTaker`."""
+    """The master's `MessageHandler`: admits workers, and filters their messages before Locust sees them."""
 
     def __init__(self, master: MasterOfIntake) -> None:
         self._master = master
@@ -39,10 +39,9 @@ class Intake:
         self.dropped = 0
         """Number of invalid messages from connections that had not joined."""
 
-    # -- what is not taken
+    # -- refused connections and invalid messages
 
     def on_refused(self) -> None:
-        """A connection was dropped in its handshake."""
         self.turned_away += 1
         if self.turned_away == 1:
             self._master.report(
@@ -51,11 +50,9 @@ class Intake:
             )
 
     def has_joined(self, client_id: str) -> bool:
-        """Whether the connection of that id belongs to a worker that has joined."""
         return client_id in self._master.workers
 
     def on_bad(self, client_id: str | None, why: str) -> None:
-        """A message was dropped."""
         worker = self._master.workers.get(client_id or "")
         if worker is not None:
             self.expel(worker, why)
@@ -69,7 +66,6 @@ class Intake:
             )
 
     def expel(self, worker: WorkerRecord, why: str) -> None:
-        """Drop a worker that sent something no worker sends."""
         self._expelled.add(worker.id)
         reported = len(self._expelled) <= _MOST_REPORTED
         self._master.lose(
@@ -79,7 +75,7 @@ class Intake:
     # -- what is
 
     def on_message(self, client_id: str, msg: Any) -> bool:
-        """Handle a message; False to leave it to Locust."""
+        """Handle a message; return False to leave it to Locust."""
         if msg.type == Kind.HELLO:
             self._on_hello(client_id, msg.data)
             return True
@@ -125,7 +121,7 @@ class Intake:
             master.run.on_message(worker, message)
 
     def _is_kept(self, exception: dict[str, str]) -> bool:
-        """Whether a user's exception goes into Locust's file, and under which text."""
+        """Sanitize a user's exception in place, and return whether Locust's exceptions file has room for it."""
         for name in exception:
             lines = exception[name][:_LONGEST_TRACEBACK].splitlines()
             exception[name] = "\n".join(plain(line) for line in lines)
@@ -163,7 +159,6 @@ class Intake:
             self._master.report(f"{who} was refused: it runs confman-tui {their_version}, and this is {our_version}")
 
     def _free_name(self, wanted: str) -> str:
-        """A unique name for figures, files and sentences, made of the host's name."""
         taken = {worker.name for worker in self._master.workers.values()}
         letters = (letter if letter.isalnum() or letter in "._-" else "-" for letter in wanted[:60])
         wanted = "".join(letters).lstrip("._-") or "worker"

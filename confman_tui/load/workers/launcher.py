@@ -21,7 +21,6 @@ from confman_tui.load.workers.plan import WorkerError, WorkerOptions
 
 MODULE = "confman_tui.load.workers.local_worker"
 CONNECT_S = 20.0
-"""How long the master, which is already waiting, may take to answer a worker."""
 END_S = 2.0
 """How long a worker may take to end before it is killed."""
 _TURN_S = 0.005
@@ -40,11 +39,10 @@ class LocalWorker:
 
     @property
     def pid(self) -> int:
-        """Of the process."""
         return self.process.pid
 
     def ended(self) -> str:
-        """How it ended, in words; empty while it runs. The last line of the log says why, unless a signal ended it."""
+        """Return how the process ended, with the last line of its log unless a signal ended it; empty while it runs."""
         code = self.process.poll()
         if code is None:
             return ""
@@ -54,7 +52,6 @@ class LocalWorker:
         return f"ended with code {code}{': ' + words if words else ''}"
 
     def _last_words(self) -> str:
-        """The last line of its log, the way a traceback ends; empty when there is none."""
         try:
             text = self.log.read_text(encoding="utf-8", errors="replace")
         except OSError:
@@ -74,14 +71,10 @@ class Launcher:
         self._started = 0
         self._all_well = True
         self.alive: dict[int, LocalWorker] = {}
-        """By process id; ended ones stay until `reap`."""
+        """Workers by process ID; those that have ended stay until `reap`."""
 
     def start(self) -> LocalWorker:
-        """Start another worker.
-
-        Raises:
-            WorkerError: it can't be started, or its log can't be written.
-        """
+        """Start another worker. Raises WorkerError if it can't be started, or its log can't be written."""
         self._started += 1
         name = f"worker-{self._started}"
         try:
@@ -105,7 +98,7 @@ class Launcher:
         return self._folder
 
     def reap(self, worker: LocalWorker) -> None:
-        """Forget a worker that failed, and end it if it still runs. Its log is kept."""
+        """Forget a worker that failed, and end it if it still runs. Its log is not removed."""
         self._all_well = False
         self._remove(worker)
 
@@ -129,7 +122,6 @@ class Launcher:
 
 
 def _sweep(state: Path) -> None:
-    """Remove logs left by earlier programs that no longer run."""
     with contextlib.suppress(OSError):
         for folder in state.glob("workers-*"):
             match = re.fullmatch(r"workers-(\d+)-[0-9a-f]+", folder.name)

@@ -14,15 +14,11 @@ from gevent import socket as green
 
 _BACKLOG = 128
 _LONGEST_FOLDER = 80
-"""Characters; a Unix socket's name has a hundred at most."""
+"""A Unix socket's path may have about a hundred characters."""
 
 
 def listen(host: str, port: int) -> list[socket.socket]:
-    """Listening sockets on one port for all addresses of the host.
-
-    Raises:
-        OSError: none of the addresses can be listened on, or the port is taken.
-    """
+    """Listen on one port at all addresses of the host. Raises OSError if the port is taken or no address is usable."""
     if host == "*":
         both = socket.has_dualstack_ipv6()
         family = socket.AF_INET6 if both else socket.AF_INET
@@ -46,12 +42,10 @@ def listen(host: str, port: int) -> list[socket.socket]:
 
 
 def private_pair() -> tuple[socket.socket, Any, str]:
-    """A listening Unix socket, a gevent socket connected to it, and its address in libzmq's form.
+    """Return a listening Unix socket, a gevent socket connected to it, and its address in libzmq's form.
 
-    Nobody else can connect: only this user can read its folder, and the folder is removed before this returns.
-
-    Raises:
-        OSError: no file descriptor is left, or no temporary folder is writable.
+    Nobody else can connect: only this user can read its folder, which is removed before this returns. Raises OSError if
+    no file descriptor is left, or no temporary folder is writable.
     """
     with contextlib.ExitStack() as undo:
         folder = Path(tempfile.mkdtemp(dir=None if len(tempfile.gettempdir()) <= _LONGEST_FOLDER else "/tmp"))

@@ -19,7 +19,6 @@ from confman_tui.load.workers.plan import NoMasterError, WorkerOptions
 
 
 def main() -> int:
-    """Work until the master ends it. Returns the exit code."""
     (log,) = end_with_program()
     try:
         options = receive(STDIN, WorkerOptions)

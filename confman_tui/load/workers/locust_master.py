@@ -1,4 +1,4 @@
-"""Locust's master on this program's socket, and the order of its workers."""
+"""Runs Locust's `MasterRunner` on this program's encrypted socket, with a filter for incoming messages."""
 
 from __future__ import annotations
 
@@ -18,19 +18,16 @@ log = logging.getLogger(__name__)
 
 
 class MessageTaker(Protocol):
-    """Handles incoming messages."""
+    """Sees the master's incoming messages before Locust does."""
 
     def on_message(self, client_id: str, msg: Any) -> bool:
-        """Handle a message of the connection with that id; False to leave it to Locust."""
+        """Handle a message; return False to leave it to Locust."""
 
-    def has_joined(self, client_id: str) -> bool:
-        """Whether the connection of that id belongs to a worker that has joined."""
+    def has_joined(self, client_id: str) -> bool: ...
 
-    def on_bad(self, client_id: str | None, why: str) -> None:
-        """An invalid message was dropped; the id is None where the connection has none."""
+    def on_bad(self, client_id: str | None, why: str) -> None: ...
 
-    def on_refused(self) -> None:
-        """A connection without the token was dropped."""
+    def on_refused(self) -> None: ...
 
 
 class _MasterRunner(MasterRunner):
@@ -43,12 +40,10 @@ class _MasterRunner(MasterRunner):
             super().__init__(environment, host, port)
 
     def reset_connection(self) -> None:
-        """As Locust's, but the new socket is of the same kind as the first."""
         with locust_hacks.sockets(server=self._listen):
             super().reset_connection()
 
     def handle_message(self, client_id: str, msg: Any) -> None:
-        """As Locust's, for the messages that the `MessageTaker` leaves to it."""
         try:
             if not self._taker.on_message(client_id, msg):
                 super().handle_message(client_id, msg)
@@ -58,11 +53,7 @@ class _MasterRunner(MasterRunner):
 
 
 def listen(environment: Any, host: str, port: int, token: str, taker: MessageTaker) -> Any:
-    """Locust's master, listening at an address for workers that have the token.
-
-    Raises:
-        WorkerError: listening at the address is not possible.
-    """
+    """Return a `MasterRunner` that listens for workers with the token. Raises WorkerError if it can't listen."""
     try:
         if host != "*":
             socket.getaddrinfo(host, port, proto=socket.IPPROTO_TCP)
@@ -77,7 +68,7 @@ def listen(environment: Any, host: str, port: int, token: str, taker: MessageTak
 
 
 def in_order_of_users(client_ids: Iterable[str]) -> list[str]:
-    """The order in which Locust's dispatcher assigns users to workers: machines take turns."""
+    """Sort workers in the order in which Locust's dispatcher assigns users to them: machines take turns."""
     of_host: dict[str, int] = {}
     order: dict[str, tuple[int, str]] = {}
     for client_id in sorted(client_ids):

@@ -54,25 +54,21 @@ log = logging.getLogger(__name__)
 
 
 class LocustWorker(WorkerRunner):
-    """Locust's worker, which introduces itself before it counts as ready."""
+    """A `WorkerRunner` that sends its version and name, and waits to be admitted, before it counts as ready."""
 
     def __init__(self, environment: Any, options: WorkerOptions, say: Callable[[str], None]) -> None:
-        """``say`` prints a sentence for the user."""
         self.options = options
         self.say = say
         self.offset = ClockOffset(options.anchor)
         self.run: WorkerRun | None = None
         self.refusal = ""
         self.reason = ""
-        """Why the worker ends, one sentence."""
         self.last_message_at = now()
         """When the master last answered a heartbeat."""
         self.over = Event()
-        """Set when the worker is to end."""
         self._asked_to_wait = 0.0
-        """When the master last reported that a run is in progress; 0: never."""
         self.turned_away = False
-        """A connection was dropped before the master had proved that it knows the token."""
+        """Whether a connection was dropped before the master had proved that it knows the token."""
         self.wrong: ConfmanTuiError | None = None
         """The error that ends the worker, if it does not end with its master."""
         self._connect = lambda host, port, identity: WorkerSocket(
@@ -82,7 +78,6 @@ class LocustWorker(WorkerRunner):
             super().__init__(environment, options.host, options.port)
 
     def reset_connection(self) -> None:
-        """As Locust's, but the new socket is of the same kind as the first."""
         with locust_hacks.sockets(client=self._connect):
             super().reset_connection()
 
@@ -95,7 +90,7 @@ class LocustWorker(WorkerRunner):
     # -- joining
 
     def connect_to_master(self) -> None:
-        """Replaces Locust's, which keeps trying for five minutes and sends no version."""
+        """Join the master. Locust's own method keeps trying for five minutes and sends no version."""
         for kind, listener in (
             (Kind.REFUSED, self._on_refused),
             (Kind.WAIT, self._on_wait),
@@ -146,7 +141,6 @@ class LocustWorker(WorkerRunner):
     # -- messages
 
     def send(self, message: FromWorker) -> None:
-        """See `RunHost`."""
         self.send_message(Kind.MESSAGE, messages.encode(message))  # type: ignore[arg-type]
 
     def _on_message(self, msg: Any, **_: Any) -> None:
@@ -166,7 +160,6 @@ class LocustWorker(WorkerRunner):
                 self.run.stop(within_s)
 
     def ask_for_time(self) -> None:
-        """Ask the master for its time now and then; runs in a greenlet."""
         asked = 0
         while not self.offset.fixed:
             with contextlib.suppress(RPCError):
@@ -175,7 +168,7 @@ class LocustWorker(WorkerRunner):
             gevent.sleep(_FIRST_PINGS_S if asked < _FIRST_PINGS else _PING_S)
 
     def _refuses(self, targets: Targets, run: int) -> bool:
-        """Whether the master names a node that this worker may not send to; if so, the worker ends."""
+        """Refuse the run and return True if the targets include a node outside this worker's ``--nodes``."""
         named = {targets.leader, targets.last_leader, *targets.ready, *targets.nodes, *targets.others.values()} - {None}
         others = sorted(str(node) for node in named - set(self.options.nodes)) if self.options.nodes else []
         if not others:
@@ -188,7 +181,7 @@ class LocustWorker(WorkerRunner):
         return True
 
     def _refuse(self, run: int, sentence: str, why: ConfmanTuiError) -> None:
-        """Refuse a run, give the master the reason in a ``sentence``, and end."""
+        """Send the master the reason for refusing a run, and end the worker with the error ``why``."""
         self.send(RunBroken(run, sentence, defect=False))
         self.wrong = why
         self.leave(str(why))
@@ -239,7 +232,7 @@ class LocustWorker(WorkerRunner):
     # -- the end
 
     def handle_message(self, msg: Any) -> None:
-        """As Locust's, but without waiting for requests in flight."""
+        """Handle a message as Locust does, but don't wait for requests in flight on "quit" and "stop"."""
         if msg.type in ("quit", "stop"):
             self.environment.stop_timeout = 0.0
         if msg.type == "quit":
@@ -247,8 +240,10 @@ class LocustWorker(WorkerRunner):
         super().handle_message(msg)
 
     def heartbeat_timeout_checker(self) -> None:  # type: ignore[override]
-        """Replaces Locust's, which lets an orphaned worker run for a minute and then wait for its requests. A local
-        worker ends when its standard input is closed instead, so that a pause does not make it look orphaned."""
+        """End a remote worker whose master is silent; Locust's own method would let it run for another minute.
+
+        A local worker ends when its standard input is closed instead, so that a pause does not make it look orphaned.
+        """
         while self.options.anchor is None:
             gevent.sleep(0.25)
             if now() - self.last_message_at > MASTER_SILENT_S:
@@ -258,6 +253,5 @@ class LocustWorker(WorkerRunner):
                 return
 
     def leave(self, reason: str) -> None:
-        """End the worker, so that `work` returns."""
         self.reason = self.reason or reason
         self.over.set()

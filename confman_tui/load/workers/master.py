@@ -1,7 +1,6 @@
-"""The master's side: Locust's master on the engine's thread, and its workers.
+"""Manages the workers, with Locust's master on the engine's thread.
 
-Workers stay for more than one run: they start once and then carry out one plan after another. Everything here happens
-on the engine's thread.
+Workers start once and then carry out one plan after another. Everything here happens on the engine's thread.
 """
 
 from __future__ import annotations
@@ -45,23 +44,18 @@ _BACK_S = 3.0
 
 
 class Master:
-    """The workers of one `WorkerPlan`."""
+    """Starts, monitors and ends the workers of one `WorkerPlan`."""
 
     def __init__(self, plan: WorkerPlan, on_trouble: Callable[[str], None]) -> None:
-        """Listen for workers.
-
-        Raises:
-            WorkerError: listening at the address is not possible.
-        """
+        """Listen for workers. Raises WorkerError if that is not possible at the plan's address."""
         self.plan = plan
         self.workers: dict[str, WorkerRecord] = {}
         self._on_trouble = on_trouble
         self.run: RunListener | None = None
-        """The present one."""
         self._cancelled = False
         self._closed = False
         self.runs = 0
-        """Runs so far; each message about a run carries its number."""
+        """The number of the latest run; each message about a run carries it."""
         self.environment: Any = Environment(
             user_classes=list(USER_CLASSES),
             host="http://confman.invalid",
@@ -75,7 +69,6 @@ class Master:
         self.environment.runner = self.runner
         everywhere = host in ("*", "0.0.0.0", "::")
         self.address = host_port(socket.gethostname() if everywhere else host, self.runner.server.port)
-        """``HOST:PORT`` where workers join."""
         local_host = "::1" if host == "::" else "127.0.0.1" if everywhere else host
         self._launcher = Launcher((local_host, self.runner.server.port), token)
         self._watcher = gevent.spawn(self._watch)
@@ -85,8 +78,7 @@ class Master:
     def wait_for_workers(self, on_wait: Callable[[WaitProgress], None]) -> None:
         """Start the missing local workers, and wait until all workers have joined.
 
-        Raises:
-            WorkerError: one could not be started, too few came, or `cancel` was called.
+        Raises WorkerError if a worker can't be started, too few join, or `cancel_wait` was called.
         """
         plan = self.plan
         wanted_local = plan.local - sum(worker.local is not None for worker in self.workers.values())
@@ -117,7 +109,7 @@ class Master:
             gevent.sleep(0.02)
 
     def ready(self) -> list[WorkerRecord]:
-        """The workers that can take a plan now, in the order in which Locust assigns users."""
+        """Return the workers that can take a plan now, in the order in which Locust assigns users."""
         clients = self.runner.clients
         free = (
             worker.id
@@ -128,17 +120,15 @@ class Master:
 
     @property
     def complete(self) -> bool:
-        """Whether all planned workers have joined."""
         ready = self.ready()
         local = sum(worker.local is not None for worker in ready)
         return local >= self.plan.local and len(ready) - local >= self.plan.remote
 
     def cancel(self) -> None:
-        """End `wait_for_workers`, now or as soon as it is called, until `allow`."""
+        """Make `wait_for_workers` fail, now or as soon as it is called, until `reset_cancel`."""
         self._cancelled = True
 
     def allow(self) -> None:
-        """Let `wait_for_workers` wait again: workers or a run were requested."""
         self._cancelled = False
 
     def _discard(self, started: list[LocalWorker]) -> None:
@@ -158,11 +148,8 @@ class Master:
     # -- runs
 
     def begin(self, run: RunListener) -> list[WorkerRecord]:
-        """The workers that take part in a run. From now on until `end`, the run receives their reports.
-
-        Raises:
-            WorkerError: there is no worker.
-        """
+        """Return the workers that take part, and pass their reports to ``run`` until `end_run`. Raises WorkerError if
+        none."""
         until = now() + _BACK_S
         while len(self.ready()) < len(self.workers) and now() < until:
             gevent.sleep(0.01)
@@ -178,7 +165,6 @@ class Master:
         return workers
 
     def end(self) -> None:
-        """The run is over."""
         self.run = None
         for worker in self.workers.values():
             worker.in_run = False
@@ -188,15 +174,13 @@ class Master:
                 self._launcher.reap(local)  # it was given up while its process still runs
 
     def send(self, worker: WorkerRecord, message: FromMaster) -> None:
-        """Send a message to a worker."""
         self.send_plainly(worker.id, Kind.MESSAGE, messages.encode(message))
 
     def send_plainly(self, client_id: str, kind: str, data: Any) -> None:
-        """Send one of Locust's own messages."""
         self.runner.server.send_to_client(Message(kind, data, client_id))  # type: ignore[no-untyped-call]
 
     def lose(self, worker: WorkerRecord, sentence: str, *, reported: bool = True) -> None:
-        """Go on without a worker; with ``reported``, say so."""
+        """Remove a worker and tell it to quit; with ``reported``, report ``sentence`` as the reason."""
         self.workers.pop(worker.id, None)
         node = self.runner.clients.get(worker.id)
         if node is not None:
@@ -216,19 +200,17 @@ class Master:
             self.run.on_lost(worker)
 
     def trouble(self, worker: WorkerRecord, sentence: str) -> None:
-        """Report a problem with a worker that makes the figures of its run invalid."""
+        """Report a problem with a worker, and mark the metrics of the run that it takes part in as invalid."""
         if self.run is not None and worker.in_run:
             self.run.on_trouble(sentence)
             sentence += "; the run continues with less load than requested"
         self.report(sentence)
 
     def report(self, sentence: str) -> None:
-        """Report something that does not affect the run."""
         if not self._closed:
             self._on_trouble(sentence)
 
     def launched(self, ticket: str) -> LocalWorker | None:
-        """The local worker with this ticket, if it has not joined yet."""
         joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
         return next(
             (
@@ -241,7 +223,6 @@ class Master:
 
     @property
     def remote_present(self) -> int:
-        """Workers from elsewhere."""
         return sum(worker.local is None for worker in self.workers.values())
 
     def _watch(self) -> None:
@@ -271,7 +252,6 @@ class Master:
     # -- the end
 
     def close(self) -> None:
-        """Ask all workers to end, wait for the local ones, and stop listening."""
         if self._closed:
             return
         self._closed = True
@@ -292,7 +272,7 @@ class Master:
 
 
 def waited(seconds: float, condition: Callable[[], bool]) -> bool:
-    """Let the hub run until the condition holds; False if it does not within the time."""
+    """Yield to the hub until the condition holds; return False if it does not within ``seconds``."""
     until = time.monotonic() + seconds
     while not condition():
         if time.monotonic() >= until:

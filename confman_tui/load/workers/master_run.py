@@ -1,7 +1,7 @@
-"""One run made by several processes; lives on the engine's thread beside Locust's master.
+"""One run that is spread over workers; lives on the engine's thread beside Locust's master.
 
-The engine uses it like a `confman_tui.load.run.Run`. The workers' raw seconds are merged before anything is computed,
-so samples and outcome mean exactly the same as with one process.
+The engine uses it like a `confman_tui.load.run.Run`. The workers' raw counts are merged before anything is computed, so
+samples and outcome mean exactly the same as with one process.
 """
 
 from __future__ import annotations
@@ -53,16 +53,13 @@ from confman_tui.load.workers.plausible import ReportsOfWorker
 from confman_tui.load.workers.worker_record import WorkerRecord
 
 PREPARE_S = 10.0
-"""How long a worker may take to accept a plan."""
 REPORT_S = 2.0
-"""How long a worker may take to report the end of its requests, once they have ended."""
 STOP_S = 5.0
-"""How long a worker may take to end its users after that."""
 _MOST_TROUBLES = 50
 
 
 class DistributedRun:
-    """One run. `execute` is called once, in a greenlet; the others from other greenlets of that thread."""
+    """A load run in workers. `execute` is called once, in a greenlet; other methods from greenlets of its thread."""
 
     def __init__(
         self,
@@ -81,9 +78,8 @@ class DistributedRun:
         master.allow()
         self._workers: list[WorkerRecord] = []
         self._broken = ""
-        """An error in a worker's own code."""
+        """The first error in a worker's own code; empty without any."""
         self._reports: dict[str, ReportsOfWorker] = {}
-        """By the workers' ids."""
         self._end = Event()
         self._stopped_early = False
         self._end_run = EndRun()
@@ -91,13 +87,12 @@ class DistributedRun:
         self._defect: BaseException | None = None
         self._troubles: list[str] = []
         self._seconds: MergedSeconds | None = None
-        """None before it begins."""
         self.began: float | None = None
-        """The start that was set for the workers; None before. Read by other threads."""
+        """The start time that was sent to the workers; None before. Read by other threads."""
 
     @property
     def health(self) -> EngineHealth:
-        """Any thread."""
+        """The run's current state; safe to read from any thread."""
         pulses = [worker.pulse for worker in tuple(self._workers) if worker.pulse is not None]
         users, in_flight = sum(pulse.users for pulse in pulses), sum(pulse.in_flight for pulse in pulses)
         return EngineHealth(self.began is not None, self._stopping, users, in_flight)
@@ -105,7 +100,6 @@ class DistributedRun:
     # -- commands
 
     def stop(self, within_s: float | None = None) -> None:
-        """Begin no more requests, and wait at most ``within_s`` seconds for those in flight."""
         self._stopped_early = True
         self._end_run = EndRun(within_s)
         self._master.cancel()
@@ -116,19 +110,16 @@ class DistributedRun:
                 self._master.send(worker, self._end_run)
 
     def set_rate(self, rate: float) -> None:
-        """Open loop: change the rate of all users together."""
         for worker, users in zip(self._workers, self._users_of(self._workers), strict=True):
             self._master.send(worker, UseRate(self._part(rate, users)))
 
     def set_targets(self, targets: Targets) -> None:
-        """Set where all workers send their requests from now on."""
         for worker in self._workers:
             self._master.send(worker, UseTargets(targets))
 
     # -- RunListener
 
     def on_message(self, worker: WorkerRecord, message: OfRun) -> None:
-        """See `RunListener`."""
         reports, seconds, nodes = self._reports.get(worker.id), self._seconds, self._board.current.nodes
         match message:
             case SecondCounted() if seconds is not None and reports is not None:
@@ -158,7 +149,6 @@ class DistributedRun:
                 self._master.lose(worker, sentence)
 
     def on_stats(self, worker: WorkerRecord, report: Stats) -> bool:
-        """See `RunListener`."""
         reports = self._reports.get(worker.id)
         if reports is not None:
             reports.stats(report, now() - self._seconds.started if self._seconds is not None else 0.0)
@@ -167,7 +157,6 @@ class DistributedRun:
         return reports is not None
 
     def on_lost(self, worker: WorkerRecord) -> None:
-        """See `RunListener`."""
         if worker in self._workers:
             self._workers.remove(worker)
         if self._seconds is not None:
@@ -176,20 +165,14 @@ class DistributedRun:
             self._end.set()
 
     def on_trouble(self, sentence: str) -> None:
-        """See `RunListener`."""
         if len(self._troubles) < _MOST_TROUBLES:
             self._troubles.append(sentence)
 
     # -- the run
 
     def execute(self) -> RunOutcome:
-        """Run it to its end.
-
-        Raises:
-            WorkerError: there is no worker.
-            BaseException: whatever broke in a worker, in a greenlet of the run, or in the caller's ``on_sample`` or
-                observer.
-        """
+        """Run to the end. Raises WorkerError without workers, and re-raises errors of workers, greenlets and
+        callbacks."""
         plan, master = self._plan, self._master
         environment, runner = master.environment, master.runner
         chosen = user_class(plan.write_share)
@@ -223,7 +206,7 @@ class DistributedRun:
                     files.discard()
 
     def _end_users(self, runner: Any) -> None:
-        """Give up workers that take too long to end their users: Locust would wait a minute for them."""
+        """Stop the users, and drop workers that take too long: Locust would wait a minute for them."""
         stopping = gevent.spawn(runner.stop)
         stopping.join(STOP_S)
         if not stopping.ready():
@@ -234,7 +217,6 @@ class DistributedRun:
             stopping.join()
 
     def _prepare(self) -> None:
-        """Give each worker its part of the plan, and wait until all have accepted it."""
         plan, master, workers = self._plan, self._master, list(self._workers)
         first_user = 0
         for index, (worker, users) in enumerate(zip(workers, self._users_of(workers), strict=True)):
@@ -254,19 +236,17 @@ class DistributedRun:
             raise WorkerError("no worker is left to generate load: " + "; ".join(self._troubles[:3]))
 
     def _raise_defect(self) -> None:
-        """Raise the error that occurred here, or the workers' if it broke all of them."""
+        """Raise this process's fatal error, or else the workers' defect if no worker is left."""
         if self._defect is not None:
             raise self._defect
         if self._broken and not self._workers:
             raise EngineDefect(self._broken)
 
     def _users_of(self, workers: list[WorkerRecord]) -> list[int]:
-        """How many users each worker has: Locust assigns them in turn."""
         users, count = self._plan.users, len(workers)
         return [users // count + (index < users % count) for index in range(count)]
 
     def _part(self, rate: float, users: int) -> float:
-        """The part of the total rate that this number of users makes."""
         return rate * users / max(self._plan.users, 1)
 
     def _drive(self, environment: Any, runner: Any, files: CsvFiles | None, helpers: list[Any]) -> RunOutcome:
@@ -313,11 +293,7 @@ class DistributedRun:
         return replace(outcome, files=written, file_error=files.error)
 
     def _check(self, totals: RunTotals, environment: Any) -> None:
-        """Make sure that everything the workers sent has arrived and is in the totals.
-
-        Raises:
-            EngineDefect: something is missing from the totals.
-        """
+        """Check that everything the workers sent has arrived. Raises EngineDefect if the totals miss something."""
         for worker in self._workers:
             reports, drained = self._reports[worker.id], worker.drained
             came = reports.requests, reports.counted

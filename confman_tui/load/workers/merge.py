@@ -1,7 +1,7 @@
-"""Merges the seconds of several workers. Pure: times are arguments.
+"""Merges the per-second counts of several workers. Reads no clock: times are arguments.
 
-A second is complete once every expected worker has reported it, or a moment after its end. Reports that come later
-count for the next second: nothing is dropped, and the sum of the samples is the total.
+A second is complete once every expected worker has reported it, or a moment after its end. Later reports count for the
+next second: nothing is dropped, and the sum of the samples is the total.
 """
 
 from __future__ import annotations
@@ -18,46 +18,41 @@ _GAUGES = ("users", "in_flight", "oldest_in_flight_s", "not_started", "rate", "s
 
 
 class SecondsMerger:
-    """Takes the workers' numbered seconds (from 1) and gives complete ones, in order and without a gap."""
+    """Merges the workers' numbered seconds (from 1) into complete seconds, in order and without a gap."""
 
     def __init__(self, started: float) -> None:
         self.started = started
-        """When the run began."""
         self.ended = started
-        """Where the next second begins."""
+        """The end of the last merged second, and so the start of the next."""
         self._next = 1
         self._reached: dict[str, float] = {}
         self._held: list[tuple[int, str, SecondCounts]] = []
 
     def join(self, worker: str) -> None:
-        """Expect this worker's seconds from now on."""
         self._reached.setdefault(worker, 0)
 
     def leave(self, worker: str) -> None:
-        """Expect no more seconds of this worker. Those that still come count."""
+        """Expect no more seconds from this worker. Any that still arrive are counted."""
         if worker in self._reached:
             self._reached[worker] = inf
 
     def add(self, worker: str, number: int, second: SecondCounts, *, last: bool = False) -> None:
-        """A worker's second, or what it has had since its last one (a worker may skip a number)."""
+        """Add a worker's counts since its last report; a worker may skip a number."""
         self._held.append((number, worker, second))
         if worker in self._reached:
             self._reached[worker] = inf if last else max(self._reached[worker], number)
 
     @property
     def pending(self) -> int:
-        """Requests of seconds that are not complete yet."""
         return sum(second.requests for _number, _worker, second in self._held)
 
     def due(self, at: float) -> list[SecondCounts]:
-        """The seconds that are complete at ``at``."""
         whole = []
         while self._complete() or (self._waiting() and at >= self.started + self._next + WAIT_S):
             whole.append(self._merged())
         return whole
 
     def rest(self) -> list[SecondCounts]:
-        """Everything left, once no worker is expected any more."""
         whole = []
         while self._held:
             whole.append(self._merged())
@@ -67,7 +62,7 @@ class SecondsMerger:
         return any(reached != inf for reached in self._reached.values())
 
     def _complete(self) -> bool:
-        """Whether all expected workers have reported the next second; false when none is expected."""
+        """Return whether all expected workers have reported the next second; False if none is expected."""
         return self._waiting() and all(reached >= self._next for reached in self._reached.values())
 
     def _merged(self) -> SecondCounts:
@@ -85,7 +80,7 @@ class SecondsMerger:
 
 
 def _keep_latest_gauges(parts: list[tuple[int, str, SecondCounts]]) -> None:
-    """Add up two seconds of one worker; of users and requests in flight, the later values count."""
+    """Zero the gauges in all but each worker's latest part, so that merging does not add them twice."""
     latest: dict[str, int] = {}
     for number, worker, _second in parts:
         latest[worker] = max(latest.get(worker, 0), number)

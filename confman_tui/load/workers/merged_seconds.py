@@ -1,4 +1,4 @@
-"""Turns the workers' seconds of one run into samples: merges them, adds them up and passes them on."""
+"""Turns the workers' per-second counts into a run's samples: merges them, adds them up and passes them on."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from confman_tui.load.workers.merge import SecondsMerger
 
 
 class MergedSeconds(SecondsMerger):
-    """Used on the engine's thread."""
+    """Adds each merged second to `totals` and passes its sample to ``on_sample``. Used on the engine's thread."""
 
     def __init__(
         self,
@@ -22,13 +22,7 @@ class MergedSeconds(SecondsMerger):
         on_sample: Callable[[SecondSample], None],
         on_error: Callable[[BaseException], None],
     ) -> None:
-        """
-        Args:
-            started: when the run began.
-            warmup_s: the seconds after that which the outcome leaves out.
-            on_sample: gets each whole second.
-            on_error: gets errors raised by ``on_sample`` or while adding up.
-        """
+        """``on_error`` receives the errors raised by ``on_sample`` or while adding up."""
         super().__init__(started)
         self.totals = RunTotals(started, warmup_s)
         self._on_sample = on_sample
@@ -36,11 +30,9 @@ class MergedSeconds(SecondsMerger):
         self._cpu_then = time.thread_time()
 
     def pass_on_due(self) -> None:
-        """Pass on the complete seconds."""
         self._pass_on(self.due(now()))
 
     def pass_on_rest(self) -> None:
-        """Pass on everything left."""
         self._pass_on(self.rest())
 
     def _pass_on(self, seconds: Iterable[SecondCounts]) -> None:

@@ -1,14 +1,14 @@
 """The messages between master and workers, which travel inside Locust's.
 
-Locust's own reports carry rounded statistics. Beside them go the exact seconds (`SecondCounts`), every write, the plan
+Locust's own reports carry rounded statistics. Beside them go the exact counts (`SecondCounts`), every write, the plan
 and the targets. A second of 10,000 requests takes 3 KB (latencies that differ by some hundreds of µs) to 48 KB (hardly
 two alike).
 
-A worker introduces itself, and is refused or asked to wait, with plain values that are the same in every version, so
-that two versions can refuse each other in a sentence (`Kind`). Everything else is of the kind `Kind.MESSAGE`: one of
-the structs below, as MessagePack. Each field has bounds, far beyond what an honest worker or master needs, but small
-enough for the other side to hold. Decoding a value outside its bounds raises a ValueError or a TypeError (a
-RecursionError where it is nested without end). `plausible` then checks whether a report can be true.
+The messages for joining use plain values that are the same in every version, so that two versions can refuse each other
+with a reason. Everything else is a `MessageKind.MESSAGE`: one of the structs below, as MessagePack. Each field has
+bounds, far beyond what an honest peer needs, but small enough for the other side to hold. Decoding a value outside its
+bounds raises ValueError, TypeError or, for endless nesting, RecursionError. `plausibility` then checks whether a report
+can be true.
 """
 
 from __future__ import annotations
@@ -31,10 +31,9 @@ from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.values import MAX_RATE
 
 PROTOCOL = 11
-"""To be raised by one whenever the form of a message changes."""
+"""The protocol version; increase it whenever the form of a message changes."""
 
 MOST_WRITES = 2_000
-"""Most writes in one report; a worker splits more into several."""
 
 
 def plain(text: str, longest: int = LONGEST_TEXT) -> str:
@@ -49,22 +48,20 @@ class Kind(StrEnum):
     """The kinds of messages that this program adds to Locust's."""
 
     HELLO = "confman.hello"
-    """From a worker: its `identity`, its name, and the ticket of a local one."""
+    """From a worker: its `version_info`, its name, and its ticket if it is local."""
     REFUSED = "confman.refused"
     """From the master: the worker is refused; a sentence that says why."""
     WAIT = "confman.wait"
     """From the master: the worker has to wait; a sentence that says why."""
     MESSAGE = "confman.message"
-    """In both directions."""
 
 
 def identity() -> dict[str, Any]:
-    """This program's version, in the form in which a worker introduces itself."""
     return {"version": __version__, "protocol": PROTOCOL}
 
 
 def version_words(theirs: Mapping[str, Any], others: Mapping[str, Any]) -> str:
-    """A version in words; where two have the same number, with the protocol that differs. Takes two `identity`."""
+    """Format one `version_info` for comparison with another; the protocol is added if the versions are equal."""
     version = "".join(letter for letter in str(theirs.get("version"))[:30] if letter.isprintable())
     return version if version != others.get("version") else f"{version} (messages of form {theirs.get('protocol')})"
 
@@ -73,7 +70,7 @@ def version_words(theirs: Mapping[str, Any], others: Mapping[str, Any]) -> str:
 
 
 class ClockAsked(msgspec.Struct, frozen=True, tag=True):
-    """Asks for the time of the master's clock."""
+    """A worker's request for the master's time."""
 
     at: Moment
     """On the worker's clock."""
@@ -90,7 +87,7 @@ class SecondCounted(msgspec.Struct, frozen=True, tag=True):
 
     run: Number
     number: Annotated[int, Meta(ge=1, le=10**8)]
-    """From 1; a worker may skip a number."""
+    """The second's number, from 1; a worker may skip a number."""
     last: bool
     counts: SecondCounts
 
@@ -103,7 +100,6 @@ class WritesReported(msgspec.Struct, frozen=True, tag=True):
     ended: Annotated[list[Operation], Meta(max_length=MOST_WRITES)]
 
     def replay(self, observer: OperationSink) -> None:
-        """Pass the writes on to an observer."""
         for at in self.started:
             observer.started(at)
         for write in self.ended:
@@ -117,7 +113,6 @@ class Pulse(msgspec.Struct, frozen=True, tag=True):
     users: Users
     in_flight: Users
     oldest_s: Span
-    """Age of the oldest request in flight."""
 
 
 class TroubleSeen(msgspec.Struct, frozen=True, tag=True):
@@ -155,7 +150,7 @@ FromWorker = ClockAsked | OfRun
 
 
 class ClockAnswer(msgspec.Struct, frozen=True, tag=True):
-    """The answer to `ClockAsked`."""
+    """The master's time, in response to a `ClockRequest` that was sent at ``asked`` on the worker's clock."""
 
     asked: Moment
     at: Moment
@@ -178,8 +173,7 @@ class PrepareRun(msgspec.Struct, frozen=True, tag=True):
     def of(
         cls, run: int, plan: RunPlan, share: WorkerShare, targets: Targets, observed: bool, *, local: bool
     ) -> PrepareRun:
-        """The message for a plan, without the files, and without API key, account and certificates if the worker is not
-        ``local``: others have their own."""
+        """Build the message without the CSV prefix. A remote worker gets no API key, account or certificates either."""
         if not local:
             plan = replace(plan, api_key="", access=replace(plan.access, account=None), tls=MACHINE_CAS)
         return cls(run, replace(plan, csv_prefix=None), share, targets, observed)
@@ -193,7 +187,7 @@ class BeginRun(msgspec.Struct, frozen=True, tag=True):
 
 
 class UseTargets(msgspec.Struct, frozen=True, tag=True):
-    """Send requests there from now on."""
+    """Send requests to these targets from now on."""
 
     targets: Targets
 
@@ -208,41 +202,39 @@ class EndRun(msgspec.Struct, frozen=True, tag=True):
     """Begin no more requests, and wait for those in flight."""
 
     within_s: Span | None = None
-    """Seconds after which those are cut off; None: wait until they end or time out."""
+    """Seconds after which requests in flight are cut off; None: wait until they end or time out."""
 
 
 FromMaster = ClockAnswer | PrepareRun | BeginRun | UseTargets | UseRate | EndRun
 
 
 encode = msgspec.msgpack.Encoder().encode
-"""A message as bytes."""
 from_worker = msgspec.msgpack.Decoder(FromWorker).decode
 from_master = msgspec.msgpack.Decoder(FromMaster).decode
 
 
 class WriteBatch:
-    """Implements `OperationSink` in a worker: keeps the writes until they are taken, some times a second."""
+    """A worker's `OperationSink`: buffers the writes until they are reported, several times a second."""
 
     def __init__(self) -> None:
         self._started: list[float] = []
         self._ended: list[Operation] = []
 
     def started(self, at: float) -> None:
-        """See `OperationSink`."""
         self._started.append(at)
 
     def ended(self, operation: Operation) -> None:
-        """See `OperationSink`."""
         self._ended.append(operation)
 
     @property
     def empty(self) -> bool:
-        """Whether there is nothing to take."""
         return not self._started and not self._ended
 
     def take(self, run: int, offset_s: float) -> WritesReported:
-        """The writes since the last call, at most `MOST_WRITES` started and ended ones, with ``offset_s`` added to
-        their times. The next call takes the rest. A write's start is never reported after its end."""
+        """Remove and return up to `MAX_WRITES_PER_REPORT` starts and ends, with ``offset_s`` added to their times.
+
+        A write's start is never reported after its end.
+        """
         starts, self._started = self._started[:MOST_WRITES], self._started[MOST_WRITES:]
         most = 0 if self._started else MOST_WRITES
         ends, self._ended = self._ended[:most], self._ended[most:]

@@ -1,4 +1,4 @@
-"""Which workers make the load, and which part each one makes: plain values, without Locust."""
+"""Describes which workers generate the load, and each worker's share: plain values, without Locust."""
 
 from __future__ import annotations
 
@@ -10,26 +10,26 @@ from confman_tui.systems.interface import Account
 
 
 class WorkerError(ConfmanTuiError):
-    """A worker could not be started or did not come; one sentence."""
+    """A worker could not be started or did not join."""
 
     exit_code = EXIT_WORKERS
 
 
 class LeftAtOnceError(ConfmanTuiError):
-    """A second signal came: a worker left without waiting for its requests in flight."""
+    """A second signal made a worker exit without waiting for its requests in flight."""
 
     exit_code = EXIT_INTERRUPTED
 
 
 class NoMasterError(WorkerError):
-    """A worker found no master, or was refused; one sentence."""
+    """A worker found no master, or was refused."""
 
     exit_code = EXIT_NO_CLUSTER
 
 
 @dataclass(frozen=True, slots=True)
 class WorkerPlan:
-    """Which workers make the load."""
+    """How many local and remote workers generate the load, and where they join."""
 
     local: int
     """Processes that this program starts on this machine."""
@@ -38,14 +38,11 @@ class WorkerPlan:
     bind: tuple[str, int] = ("127.0.0.1", 0)
     """Interface and port that workers connect to; port 0 is a free one."""
     wait_s: float = 30.0
-    """How long remote workers are waited for, in seconds."""
     token: str = field(default="", repr=False)
-    """The token with which workers prove that they were invited, in hex digits; empty: a random one. See
-    `confman_tui.load.workers.sockets`."""
+    """The secret with which workers authenticate, in hex digits; empty: a random token."""
 
     @property
     def size(self) -> int:
-        """How many workers there should be."""
         return self.local + self.remote
 
 
@@ -57,18 +54,17 @@ class WorkerOptions:
     port: int
     name: str
     wait_s: float
-    """How long the master may take to answer, in seconds."""
+    """How long the master may take to respond."""
     token: str = field(repr=False)
-    """The workers', in hex digits; see `confman_tui.load.workers.sockets`."""
+    """The secret with which workers authenticate, in hex digits."""
     anchor: float | None = None
-    """The master's clock anchor (`confman_tui.load.workers.clock_offset.anchor`), for a local worker; None: the master
-    is asked for its time."""
+    """The master's `clock_anchor` for a local worker; None for a remote worker, which requests the master's time."""
     ticket: str = field(default="", repr=False)
     """Identifies a local worker to the master that started it."""
     nodes: tuple[str, ...] = ()
-    """The only nodes that it may send to; empty: any that the master names."""
+    """The only nodes that the worker may send to; empty: any that the master names."""
     api_key: str = field(default="", repr=False)
-    """A remote worker's own, as the account and the certificates; a local one gets them with each plan."""
+    """A remote worker has its own API key, account and certificates; a local worker gets them with each plan."""
     account: Account | None = None
     tls: TlsOptions = MACHINE_CAS
     system: str = ""
@@ -82,22 +78,17 @@ class WaitProgress:
     present: int
     wanted: int
     address: str
-    """``HOST:PORT`` that workers connect to."""
     left_s: float
-    """Seconds until the wait is given up."""
 
 
 @dataclass(frozen=True, slots=True)
 class WorkerShare:
-    """The part of a run that one worker makes."""
+    """The part of a run that one worker carries out."""
 
     index: int
-    """From 0."""
+    """The worker's position, from 0."""
     count: int
-    """Workers that take part."""
     first_user: int
-    """Number of its first user."""
     token: str
     """Five hex digits that the keys of its writes begin with, different for each worker."""
     name: str
-    """What the worker is called in figures and sentences."""

@@ -1,8 +1,7 @@
-"""Checks whether a worker's report can be true, after its fields were found to be within their bounds; likewise a
-master's plan.
+"""Checks whether a worker's report or a master's plan can be true, once its fields are known to be within bounds.
 
-Workers with the token are trusted to report honest figures. But a report about a future second, about nodes that are
-not the run's, or about another worker's writes would spoil the other workers' figures, the verification and the files.
+Workers with the token are trusted to report honest metrics. But a report about a future second, about nodes that are
+not the run's, or about another worker's writes would spoil the other workers' metrics, the verification and the files.
 """
 
 from __future__ import annotations
@@ -27,7 +26,6 @@ from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, WRITE_KINDS, 
 CLOCKS_S = 5.0
 """Greatest error of a worker's clock after its correction, in seconds."""
 _AHEAD = 5
-"""By how many seconds a worker's numbering may be ahead."""
 _SPARE_SECONDS = 60
 _LONGEST_RUN_S = 2 * 86_400.0
 _MOST_KEYS = 2 * MAX_ENTRIES
@@ -42,7 +40,7 @@ class Implausible(Exception):
 
 
 class ReportsOfWorker:
-    """Checks the reports of one worker about one run."""
+    """Checks one worker's reports about one run, and raises `Implausible` for a report that can't be true."""
 
     def __init__(self, share: WorkerShare, plan: RunPlan) -> None:
         self._share = share
@@ -53,18 +51,14 @@ class ReportsOfWorker:
         self._number = 0
         self._writes = 0
         self.requests = 0
-        """Of its seconds so far."""
+        """The requests in the worker's per-second counts so far."""
         self.counted = 0
-        """Requests in its reports to Locust so far."""
+        """The requests in the worker's Locust statistics so far."""
         self._seconds: set[int] = set()
-        """Those that its reports to Locust are of, on its own clock."""
+        """The seconds that those statistics cover, on the worker's clock."""
 
     def second(self, message: SecondCounted, began: float, at: float, nodes: Collection[str]) -> None:
-        """Check a second of a run that began at ``began``, as of ``at``.
-
-        Raises:
-            Implausible: the report can't be true.
-        """
+        """Check one second's counts, received at ``at``, of a run that began at ``began``."""
         counts = message.counts
         if not self._number < message.number <= at - began + _AHEAD:
             raise Implausible("a second out of turn")
@@ -84,11 +78,7 @@ class ReportsOfWorker:
         self.requests += counts.requests
 
     def writes(self, message: WritesReported, began: float, at: float, nodes: Collection[str]) -> None:
-        """Check writes of a run that began at ``began``, as of ``at``.
-
-        Raises:
-            Implausible: they can't be true.
-        """
+        """Check writes, received at ``at``, of a run that began at ``began``."""
         self._writes += max(len(message.started), len(message.ended))
         if self._writes > _WRITES_PER_S * (at - began + CLOCKS_S):
             raise Implausible("more writes than a process can send")
@@ -112,11 +102,9 @@ class ReportsOfWorker:
         return write.kind in self._kinds and keys is not None and keys.contains(write.namespace, write.key)
 
     def stats(self, report: Stats, lasted_s: float) -> None:
-        """Check a report of Locust's own statistics, ``lasted_s`` seconds after the run began. Locust keeps a count for
-        every second that a report names, by the worker's system clock, which may be wrong.
+        """Check Locust's own statistics, ``lasted_s`` seconds into the run.
 
-        Raises:
-            Implausible: the report can't be true.
+        Locust stores a count for every second that a report names, by the worker's system clock, which may be wrong.
         """
         for entry in (*report["stats"], report["stats_total"]):
             if any(bucket_response_time(taken) != taken for taken in entry["response_times"]):
@@ -144,11 +132,7 @@ def _check_sums(counts: SecondCounts) -> None:
 
 
 def check_plan(plan: RunPlan, share: WorkerShare) -> None:
-    """Check a plan before a worker carries it out.
-
-    Raises:
-        Implausible: no master of this program makes such a plan.
-    """
+    """Check a plan before a worker carries it out. Raises Implausible if no real master would send it."""
     least_wait, most_wait = plan.wait_s
     length = 0.0 if plan.duration_s is None else plan.duration_s
     keys = plan.key_space

@@ -8,7 +8,7 @@ keys of its own, and each message a number that must rise. So:
   asks for an older protocol or for no encryption;
 - nobody in between can read, change, forge or repeat a message in either direction, pass one worker's off as another's
   or send it back to its source; a recording can't be decrypted later, even with the token;
-- anyone with the token counts as a worker, and its figures are trusted as far as they are possible
+- anyone with the token counts as a worker, and its metrics are trusted as far as they are possible
   (`confman_tui.load.workers.plausible`). The number of connections, and the memory that each can occupy in the master,
   are bounded (`confman_tui.load.workers.gate`): libzmq alone would collect the parts of a message without limit.
 
@@ -43,12 +43,11 @@ from confman_tui.load.workers.listeners import listen, private_pair
 from confman_tui.settings.values import host_port
 
 MOST_STRANGERS = 128
-"""Most connections that have not joined yet: all workers that there may be (64 local, 64 remote) can connect at
-once."""
+"""Enough for all possible workers (64 local, 64 remote) to connect at once."""
 MOST_HELD_OF_STRANGERS = 8 << 20
-"""Most bytes that all those connections together may have waiting."""
+"""The limit of buffered bytes for all unjoined connections together."""
 _WAITING = 32
-"""Most messages in the queue; further ones stay in their connections."""
+"""Further messages stay in their connections."""
 _KEEPALIVE_IDLE_S = 30
 _CONNECT_MS = 3000
 _OUT_OF_FILES_S = 0.1
@@ -57,7 +56,7 @@ _MONITOR = "inproc://handshakes"
 
 
 def master_keys(token: str) -> tuple[bytes, bytes]:
-    """The master's public and secret key, in Z85 as libzmq takes them. ``token`` is in hex digits.
+    """Derive the master's public and secret key, in Z85 for libzmq, from a token in hex digits.
 
     A Curve25519 secret key is any 32 bytes, so a keyed hash of a label gives one (as HKDF's expansion, RFC 5869).
     """
@@ -66,7 +65,7 @@ def master_keys(token: str) -> tuple[bytes, bytes]:
 
 
 class MasterSocket:
-    """Replaces ``locust.rpc.zmqrpc.Server``. To be created, called and closed on one hub's thread."""
+    """The master's encrypted socket, in place of ``locust.rpc.zmqrpc.Server``. Used on one hub's thread."""
 
     def __init__(
         self,
@@ -77,24 +76,16 @@ class MasterSocket:
         on_bad: Callable[[str | None, str], None],
         has_joined: Callable[[str], bool],
     ) -> None:
-        """
-        Args:
-            host: the interface to listen on; ``*`` is all of them.
-            port: 0 is a free one.
-            token: the workers'.
-            on_refused: called when libzmq has dropped a connection, usually in the handshake.
-            on_bad: gets a connection's id (None where it is not valid) and why its message was dropped.
-            has_joined: whether the connection of that id belongs to a worker that has joined.
+        """Listen on ``host`` (``*``: all interfaces) and ``port`` (0: a free port). Raises RPCError.
 
-        Raises:
-            RPCError: the address can't be listened on.
+        ``on_refused`` is called when libzmq drops a connection, usually in the handshake. ``on_bad`` gets a
+        connection's id (None if invalid) and the reason why its message was dropped.
         """
         self.secret = master_keys(token)[1]
         self._on_refused = on_refused
         self._on_bad = on_bad
         self._has_joined = has_joined
         self._connections: dict[int, Connection] = {}
-        """All of them by their numbers, the oldest first."""
         self._of_client: dict[str, Connection] = {}
         """The latest connection with each id. Only a worker and its master know the worker's id."""
         self._waiting: Any = Queue(_WAITING)
@@ -112,15 +103,11 @@ class MasterSocket:
 
     @property
     def held(self) -> int:
-        """Bytes that came in over all connections and were not read as messages yet."""
         return sum(each.held for each in self._connections.values())
 
     def recv_from_client(self) -> tuple[str, Message]:
-        """The next valid message and the id of its connection. Invalid ones are dropped.
-
-        Raises:
-            RPCError: it was closed.
-        """
+        """Return the next valid message with its connection's id, dropping invalid ones. Raises RPCError once
+        closed."""
         while not self._closing:
             connection, data = self._waiting.get()
             if connection is None:
@@ -136,11 +123,7 @@ class MasterSocket:
         raise RPCError("the socket was closed")
 
     def send_to_client(self, message: Message) -> None:
-        """Send a message to the worker that it names, if that has a connection. Never waits.
-
-        Raises:
-            RPCError: libzmq does not take it.
-        """
+        """Send a message to the worker that it names, if that is connected. Never waits. Raises RPCError."""
         connection = self._of_client.get(message.node_id)
         if connection is None:
             return
@@ -150,8 +133,7 @@ class MasterSocket:
             raise RPCError("ZMQ sent failure") from error
 
     def close(self, linger: int | None = None) -> None:
-        """As Locust's, but with a limit: what is queued has ``linger`` milliseconds to go out. Also ends ZeroMQ's
-        context."""
+        """Close all connections and ZeroMQ's context. Queued messages have ``linger`` milliseconds to go out."""
         if self._closing:
             return
         self._closing = True
@@ -172,12 +154,13 @@ class MasterSocket:
 
     @property
     def behind(self) -> bool:
-        """Whether there are messages that were not taken yet."""
         return not self._waiting.empty()
 
     def make_room(self, connection: Connection) -> None:
-        """See `Gatekeeper`. Connections that have not joined can't use up the room of workers that have, nor one of
-        them the room of all others."""
+        """Close the largest unjoined connections while together they exceed `MAX_UNJOINED_BYTES`.
+
+        So they can't use up the room of joined workers, and one of them can't crowd out the others.
+        """
         if not self._is_stranger(connection):
             return
         strangers = [each for each in self._connections.values() if self._is_stranger(each)]
@@ -191,18 +174,15 @@ class MasterSocket:
             strangers.remove(most)
 
     def on_message(self, connection: Connection, data: bytes) -> None:
-        """See `Gatekeeper`."""
         if connection.client_id is not None:
             self._name(connection, connection.client_id)
         self._waiting.put((connection, data))
 
     def on_bad(self, connection: Connection, why: str) -> None:
-        """See `Gatekeeper`."""
         if connection.shaken and not self._closing:
             self._on_bad(connection.client_id, why)
 
     def on_closed(self, connection: Connection, *, refused: bool) -> None:
-        """See `Gatekeeper`."""
         self._connections.pop(connection.number, None)
         if self._of_client.get(connection.client_id or "") is connection:
             del self._of_client[connection.client_id or ""]
@@ -242,17 +222,10 @@ class MasterSocket:
 
 
 class WorkerSocket(BaseSocket):
-    """Replaces ``locust.rpc.zmqrpc.Client``."""
+    """A worker's encrypted socket, in place of ``locust.rpc.zmqrpc.Client``."""
 
     def __init__(self, host: str, port: int, identity: str, token: str, on_refused: Callable[[], None]) -> None:
-        """
-        Args:
-            host: the master's.
-            port: where it listens.
-            identity: name of this connection.
-            token: the workers'.
-            on_refused: called when the master, or whatever listens there, dropped a connection in its handshake.
-        """
+        """Connect to the master under the name ``identity``. ``on_refused`` is called when a handshake fails."""
         super().__init__(zmq.DEALER, BaseSocket.ipv4_only(self, host, port))  # type: ignore[no-untyped-call]
         zmq_socket: Any = self.socket
         zmq_socket.setsockopt(zmq.HANDSHAKE_IVL, int(HANDSHAKE_S * 1000))
@@ -296,11 +269,8 @@ class WorkerSocket(BaseSocket):
         zmq_socket.connect(f"tcp://{host_port(self.host, self._port)}")
 
     def send(self, msg: Message) -> None:
-        """Send a message; never waits.
-
-        Raises:
-            RPCError: libzmq has given up the connection because the other side speaks another protocol.
-        """
+        """Send a message without waiting. Raises RPCError if libzmq gave up because the peer speaks another
+        protocol."""
         data = msg.serialize()  # type: ignore[no-untyped-call]
         socket: Any = self.socket
         try:
@@ -309,11 +279,7 @@ class WorkerSocket(BaseSocket):
             raise RPCError("ZMQ sent failure") from error
 
     def recv(self) -> Message:
-        """The next message.
-
-        Raises:
-            RPCError: the message is not valid, or the socket is broken.
-        """
+        """Return the next message. Raises RPCError if it is invalid, or the socket is broken."""
         socket: Any = self.socket
         try:
             data = socket.recv()
@@ -337,7 +303,6 @@ class WorkerSocket(BaseSocket):
                     self._on_refused()
 
     def close(self, linger: int | None = None) -> None:
-        """As Locust's."""
         self._watcher.kill(block=False)
         with contextlib.suppress(zmq.ZMQError):
             self.socket.disable_monitor()

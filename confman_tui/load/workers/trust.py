@@ -1,4 +1,4 @@
-"""Whether this process accepts the certificates of a run's nodes: checked once, before it makes any load."""
+"""Checks that a worker accepts the TLS certificates of a run's nodes, once, before it generates load."""
 
 from __future__ import annotations
 
@@ -14,15 +14,13 @@ from gevent.ssl import SSLContext
 from confman_tui.clients.tls import TlsOptions, make_context, needs_tls, tls_failure
 
 _ASK_S = 2.0
-"""How long a node may take to show its certificate; one that takes longer is left to the load."""
+"""A node that takes longer to show its certificate is not checked."""
 
 
 def untrusted(nodes: Iterable[str], options: TlsOptions) -> str:
-    """A sentence that names the first of these nodes (base URLs) whose certificate is not accepted, and why; empty if
-    all are. Nodes that can't be reached or don't use TLS are skipped. To be called in a greenlet.
+    """Return which node (base URL) is the first with an untrusted certificate, and why; empty if there is none.
 
-    Raises:
-        UsageError: the file of CAs can't be used.
+    Skips nodes that are unreachable or don't use TLS. Call it in a greenlet. Raises UsageError for an unusable CA file.
     """
     nodes = [node for node in nodes if needs_tls((node,))]
     if not nodes or options.insecure:

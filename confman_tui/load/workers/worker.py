@@ -1,4 +1,4 @@
-"""A worker's process: joins a master and makes the load that it asks for, run after run, until the master ends.
+"""A worker's main loop: joins a master and generates load for it, run after run, until the master ends.
 
 Local workers, which the program starts, and ``confman-tui worker`` on another machine share this code.
 """
@@ -28,13 +28,11 @@ from confman_tui.load.workers.plan import LeftAtOnceError, NoMasterError, Worker
 from confman_tui.settings.values import host_port
 
 REPORT_S = 1.0
-"""How often Locust's own statistics go to the master."""
 _LINGER_MS = 300
 _LEAVE_S = LONGEST_REQUEST_S + GRACE_S + 1.0
 
 
 def _environment() -> Any:
-    """Locust's environment for a worker."""
     runners.WORKER_REPORT_INTERVAL = REPORT_S
     runners.WORKER_LOG_REPORT_INTERVAL = -1
     environment: Any = Environment(
@@ -50,15 +48,11 @@ def _environment() -> Any:
 
 
 def work(options: WorkerOptions, say: Callable[[str], None] = lambda text: None) -> str:
-    """Join and make load until the master ends or stops answering, or a signal comes; returns the reason.
+    """Join and generate load until the master ends or falls silent, or a signal arrives; return the reason.
 
-    To be called on the main thread of a process that does nothing else. ``say`` prints a sentence for the user.
-
-    Raises:
-        NoMasterError: no master answered within the time, or it refused this worker.
-        UsageError: the master names nodes that this worker was not given, or a file of CAs can't be used.
-        ClusterError: a node's certificate is not accepted here.
-        LeftAtOnceError: a second signal came.
+    Call it on the main thread of a process that does nothing else. Raises NoMasterError if no master admits the worker
+    in time, UsageError for nodes that the worker was not given or an unusable CA file, ClusterError for an untrusted
+    certificate, and WorkerInterruptedError after a second signal.
     """
     try:
         socket.getaddrinfo(options.host, options.port, proto=socket.IPPROTO_TCP)
@@ -106,7 +100,6 @@ def work(options: WorkerOptions, say: Callable[[str], None] = lambda text: None)
 
 
 def _serve(environment: Any, runner: LocustWorker, options: WorkerOptions) -> str:
-    """From the master's welcome until the end."""
     environment.events.report_to_master.add_listener(lambda client_id, data: _leave_warmup_out(runner, data))
     environment.events.heartbeat_received.add_listener(
         lambda client_id, timestamp, **_: setattr(runner, "last_message_at", now())
@@ -139,7 +132,6 @@ def _serve(environment: Any, runner: LocustWorker, options: WorkerOptions) -> st
 
 
 def _leave_warmup_out(runner: LocustWorker, data: dict[str, Any]) -> None:
-    """Leave the warm-up out of the statistics for Locust's files, as the outcome does."""
     run = runner.run
     if run is not None and not run.warm:
         nothing = RequestStats()

@@ -1,4 +1,4 @@
-"""What a master knows of its workers, and what a run needs to know about them."""
+"""The master's record of each worker, and the interfaces between the master, its intake and a run."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from confman_tui.load.workers.plan import WorkerPlan
 
 _SPARE_MESSAGES = 5_000
 _MESSAGES_PER_S = 500
-"""Most messages of one worker per second of a run: it sends some sixty a second, but they queue up while this program
-is paused."""
+"""The message rate limit per worker. A worker sends some sixty a second, but they queue up while this program is
+paused."""
 
 
 @dataclass
@@ -21,83 +21,55 @@ class WorkerRecord:
     """What the master knows of one worker."""
 
     id: str
-    """Locust's, of the connection."""
     name: str
     local: LocalWorker | None
-    """Its process, where this program started it."""
     last_message_at: float
     joined_at: float
     messages: int = 0
-    """Number of messages from it."""
     in_run: bool = False
     prepared: bool = False
     late: bool = False
-    """Whether it was reported as late."""
     drained: Drained | None = None
-    """Its report after its last request."""
     pulse: Pulse | None = None
-    """Its last report of its state."""
 
     @property
     def floods(self) -> bool:
-        """Whether it sends far more messages than a worker has reason to."""
         return self.messages > _SPARE_MESSAGES + _MESSAGES_PER_S * (self.last_message_at - self.joined_at)
 
 
 class RunListener(Protocol):
-    """The run that the workers make."""
+    """The current run, which receives the workers' reports from the master."""
 
     def on_message(self, worker: WorkerRecord, message: OfRun) -> None:
-        """A worker reports something about the run.
-
-        Raises:
-            Implausible: the report can't be true.
-        """
+        """Handle a worker's report about the run. Raises Implausible if the report can't be true."""
 
     def on_stats(self, worker: WorkerRecord, report: Stats) -> bool:
-        """A worker sends statistics to Locust; False if they don't count.
+        """Check a worker's Locust statistics, and return whether they count. Raises Implausible."""
 
-        Raises:
-            Implausible: the report can't be true.
-        """
+    def on_lost(self, worker: WorkerRecord) -> None: ...
 
-    def on_lost(self, worker: WorkerRecord) -> None:
-        """A worker is gone."""
-
-    def on_trouble(self, sentence: str) -> None:
-        """Something went wrong that makes the run's figures invalid."""
+    def on_trouble(self, sentence: str) -> None: ...
 
 
 class MasterOfIntake(Protocol):
-    """What the handling of incoming messages needs of the master."""
+    """The part of `Master` that `Intake` uses."""
 
     plan: WorkerPlan
     runner: Any
-    """Locust's."""
     address: str
-    """``HOST:PORT`` where workers join."""
     workers: dict[str, WorkerRecord]
-    """By their ids."""
     run: RunListener | None
-    """The present one."""
     runs: int
-    """Its number."""
 
     @property
-    def remote_present(self) -> int:
-        """Workers from elsewhere."""
+    def remote_present(self) -> int: ...
 
-    def launched(self, ticket: str) -> LocalWorker | None:
-        """The local worker with this ticket, if it has not joined yet."""
+    def launched(self, ticket: str) -> LocalWorker | None: ...
 
-    def send(self, worker: WorkerRecord, message: FromMaster) -> None:
-        """Send a message to a worker."""
+    def send(self, worker: WorkerRecord, message: FromMaster) -> None: ...
 
-    def send_plainly(self, client_id: str, kind: str, data: Any) -> None:
-        """Send one of Locust's own messages."""
+    def send_plainly(self, client_id: str, kind: str, data: Any) -> None: ...
 
-    def lose(self, worker: WorkerRecord, sentence: str, *, reported: bool = True) -> None:
-        """Go on without a worker; with ``reported``, say so."""
+    def lose(self, worker: WorkerRecord, sentence: str, *, reported: bool = True) -> None: ...
 
-    def report(self, sentence: str) -> None:
-        """Report something that does not affect the run."""
+    def report(self, sentence: str) -> None: ...

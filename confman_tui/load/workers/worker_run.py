@@ -34,9 +34,10 @@ from confman_tui.load.workers.messages import (
 )
 
 FLUSH_S = 0.02
-"""Writes are reported to the master no more often than this …"""
+"""Writes are reported to the master at most this often."""
 LEAST_FLUSH_S = 0.003
-"""… and a single one after this: the probe writes whenever it sees no other write, and must not start too early."""
+"""A lone write is reported this soon: the probe writes whenever it sees no other write, and must not start too
+early."""
 PULSE_S = 0.25
 _WARM_TOLERANCE_S = 0.0005
 
@@ -47,46 +48,37 @@ class RunHost(Protocol):
     environment: Any
     offset: ClockOffset
     run: WorkerRun | None
-    """The present one."""
 
     @property
-    def stats(self) -> Any:
-        """Locust's statistics."""
+    def stats(self) -> Any: ...
 
-    def send(self, message: FromWorker) -> None:
-        """To the master."""
+    def send(self, message: FromWorker) -> None: ...
 
-    def stop(self) -> None:
-        """End the users."""
+    def stop(self) -> None: ...
 
 
 class WorkerRun(Run):
-    """Like `Run`, but Locust's master controls the users, and this program's master keeps the totals."""
+    """A worker's part of a distributed run: Locust's master controls the users, and our master adds up the totals."""
 
     def __init__(self, prepared: PrepareRun, plan: RunPlan, worker: RunHost) -> None:
-        """``plan`` is the prepared one with this process's API key."""
         self.board = TargetBoard(prepared.targets)
         self._batch = WriteBatch()
         self._written = Event()
-        """Set when a write was started or has ended."""
         super().__init__(plan, self.board, lambda sample: None, self if prepared.observed else None)
         self._context.take_share(prepared.share.first_user, prepared.share.token)
         self.number = prepared.run
-        """Of the run."""
         self._share = prepared.share
         self._worker = worker
         self._runner = worker
         self._greenlets: list[Any] = []
         self._seconds = 0
         self._began = 0.0
-        """When the run began, on this process's clock."""
         self._offset_s = 0.0
-        """Fixed for the whole run, so that the grid of its seconds does not move."""
+        """The clock offset to the master, fixed for the whole run so that second boundaries don't move."""
         self._process_cpu_then = 0.0
         self._wait_then: float | None = None
         self._requests = 0
         self.warm = plan.warmup_s <= 0
-        """Whether requests that end now count for the outcome."""
         self.reported = 0
         """Requests in Locust's own reports, the warm-up left out."""
         environment: Any = worker.environment
@@ -95,37 +87,32 @@ class WorkerRun(Run):
         environment.events.user_error.add_listener(self._on_user_error)
         context.inject(environment, self._context)
         self.under_way = False
-        """Whether the run has begun and not ended."""
         self.finished = Event()
-        """Whether its last request has ended and that was reported."""
+        """Set when the run's last request has ended and was reported."""
         self._undisturbed = contextlib.ExitStack()
         self._undisturbed.enter_context(undisturbed())
 
     # -- the observer of the users' writes
 
     def started(self, at: float) -> None:
-        """See `OperationSink`."""
         self._batch.started(at)
         self._written.set()
 
     def ended(self, operation: Operation) -> None:
-        """See `OperationSink`."""
         self._batch.ended(operation)
         self._written.set()
 
     def trouble(self, what: str) -> None:
-        """Report a failed or late request to the master at once."""
         self._worker.send(TroubleSeen(self.number, plain(what)))
 
     # -- the run
 
     def go(self, started: float) -> None:
-        """Begin; ``started`` is on the master's clock."""
+        """Begin the run; ``started`` is on the master's clock."""
         self._offset_s = self._worker.offset.seconds
         self._greenlets.append(gevent.spawn(self._live, started - self._offset_s))
 
     def set_rate(self, rate: float) -> None:
-        """Open loop: change this worker's part of the rate."""
         self._context.set_rate(rate)
 
     def abort(self) -> None:

@@ -1,1 +1,1 @@
-"""Compares kept runs: what changed, by how much, and whether that is more than noise."""
+"""Compares saved runs: what changed, by how much, and whether that is more than noise."""

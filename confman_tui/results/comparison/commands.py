@@ -25,16 +25,11 @@ BETWEEN = ".."
 _USAGE = f"{PROGRAM} {COMPARE} takes two runs, or two labels, as A B or A{BETWEEN}B"
 
 _Key = tuple[str, str, int | None, int]
-"""Runs with the same key are compared: kind, scenario, payload, and number of the step."""
+"""Runs with the same (kind, scenario, payload, step number) are compared."""
 
 
 def run_compare(settings: Settings) -> tuple[str, int]:
-    """Returns the command's text for stdout and its exit code; the reason for the code is printed on stderr.
-
-    Raises:
-        UsageError: the words are wrong, an id fits no run or several, or nothing on the two sides is comparable.
-        ResultsError: a file is damaged.
-    """
+    """Return the text for stdout and the exit code, whose reason goes to stderr. Raises UsageError."""
     store = RunStore(settings.output_dir)
     old, new = sides_of(store, settings.words)
     if settings.json and settings.markdown:
@@ -67,16 +62,9 @@ def _say(text: str) -> None:
 def compare_all(
     store: RunStore, old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False
 ) -> tuple[list[RunComparison], list[str]]:
-    """Compare two sets of runs, of one or several scenarios, each scenario with the same one.
+    """Compare two sets of runs scenario by scenario, including their repeats and series steps.
 
-    A repeated run stands for all its repeats, a series or sweep for its steps.
-
-    Returns:
-        The comparisons, and a sentence for each thing that could not be compared.
-
-    Raises:
-        UsageError: nothing could be compared.
-        ResultsError: a file is damaged.
+    Returns the comparisons and a sentence for each mismatch. Raises UsageError if nothing is comparable.
     """
     families = cache(families_in)
     before, after = (_by_key(families, side) for side in (old, new))
@@ -104,7 +92,6 @@ def _called(key: _Key) -> str:
 
 
 def _by_key(families: Callable[[Path], Families], runs: Sequence[StoredRun]) -> dict[_Key, list[StoredRun]]:
-    """The runs with their repeats and steps, each once, by their key."""
     whole: dict[str, StoredRun] = {}
     # Two searches try different rates, so only their results are compared.
     searches = {run.id for run in runs if run.manifest.objective}
@@ -157,7 +144,6 @@ def sides_of(store: RunStore, words: Sequence[str]) -> tuple[tuple[StoredRun, ..
 
 
 def _runs_of(store: RunStore, text: str, *, label_first: bool = False) -> tuple[StoredRun, ...]:
-    """The runs with this label, or the run with this id; raises UsageError if there is neither."""
     if not text:
         raise UsageError(_USAGE)
     labelled = store.labelled(text) if store.output_dir.exists() else ()  # a directory needs no output folder

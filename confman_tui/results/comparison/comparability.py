@@ -11,20 +11,19 @@ from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.watch_words import pace_words
 
 _MOST_APART = 0.2
-"""By which share the entries may differ: with more entries, each read takes longer."""
+"""Relative tolerance; with more keys, each read takes longer."""
 _SAME_LENGTH = 0.1
-"""By which share the lengths may differ without a note."""
 _SAME_MEMORY = 0.05
-"""By which share the memory may differ: kernels report slightly different sizes for the same one."""
+"""Relative tolerance; kernels report slightly different sizes for the same memory."""
 _PACKAGES = ("confman-tui", "locust", "gevent", "geventhttpclient", "python")
-"""Packages whose versions may affect the figures."""
+"""Packages whose versions may affect the results."""
 
 _Property = Callable[[Manifest], str | None]
-"""Describes one property of a run in words; None: not known."""
+"""Returns one property of a run as text; None if unknown."""
 
 
 class Role(Enum):
-    """What a difference in a property means."""
+    """How a differing property affects a comparison."""
 
     LOAD = auto()
     """The load or the measurement differs, so the runs are compared only with ``--anyway``."""
@@ -116,12 +115,10 @@ def differences(old: Sequence[Manifest], new: Sequence[Manifest], old_side: Side
 
 
 def experiment(old: Sequence[Manifest], new: Sequence[Manifest]) -> tuple[str, ...]:
-    """Return what differs in the cluster under test, such as ``fsync: off against on``."""
     return tuple(_unlike(_PROPERTIES[Role.CLUSTER] | _PROPERTIES[Role.BUILD], old, new))
 
 
 def remarks(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
-    """Return the minor differences, one sentence each."""
     notes = [f"they differ in {reason}" for reason in _unlike(_PROPERTIES[Role.MINOR], old, new)]
     lengths = _apart(_length(old), _length(new), _SAME_LENGTH)
     if lengths is not None:
@@ -132,7 +129,7 @@ def remarks(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
 
 
 def differing(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[tuple[Role, str, str, str]]:
-    """Return (role, name, old value, new value) of every property that differs, the experiment first."""
+    """Return (kind, name, old value, new value) of every property that differs, cluster properties first."""
     return [
         (role, name, _listed(_values(describe, old)) or "unknown", _listed(_values(describe, new)) or "unknown")
         for role in (Role.CLUSTER, Role.BUILD, Role.LOAD, Role.MINOR)
@@ -188,7 +185,6 @@ def _mean(values: Sequence[float | None]) -> float | None:
 
 
 def _apart(old: float | None, new: float | None, most: float) -> tuple[float, float] | None:
-    """Both values if they differ by more than this share; None if they don't, or if one is not known."""
     if old is None or new is None or max(old, new) <= min(old, new) * (1 + most):
         return None
     return old, new

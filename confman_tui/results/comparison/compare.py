@@ -1,4 +1,4 @@
-"""Compares two sets of kept runs."""
+"""Compares two sets of saved runs."""
 
 from __future__ import annotations
 
@@ -31,12 +31,12 @@ from confman_tui.results.verdict import State, label_of
 
 @dataclass(slots=True)
 class _Pooled:
-    """The figures of the runs on one side."""
+    """The samples of all runs on one side of a comparison."""
 
     manifests: list[Manifest] = field(default_factory=list)
     samples: list[Sample] = field(default_factory=list)
     faults: set[str] = field(default_factory=set)
-    """The kinds of faults that caused the elections; empty string: no fault caused by this program."""
+    """The fault kinds that caused the elections; an empty string means no injected fault."""
     histograms: list[str] = field(default_factory=list)
     lost: int = 0
     """Number of acknowledged writes that were lost or diverged."""
@@ -44,19 +44,10 @@ class _Pooled:
 
 
 def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False) -> RunComparison:
-    """Compare kept runs of one scenario, or drills, metric by metric.
+    """Compare two non-empty, disjoint sets of runs of one scenario, or of drills, metric by metric.
 
-    Several runs on one side count as repeats: each one is a sample (for drills, each round is). Runs whose files
-    are damaged and those that were stopped early are left out if there are others, and a note says so.
-
-    Args:
-        old: the earlier runs; at least one.
-        new: the later runs; at least one, and none of the earlier ones.
-        anyway: also compare runs that are not comparable, and name the differences.
-
-    Raises:
-        NotComparableError: they are not comparable, and ``anyway`` is not set.
-        UsageError: a side has no run with figures, a run is on both sides, or a drill is compared with a scenario.
+    Each run or drill round is one sample. Damaged or stopped runs are left out with a note if there are others. Raises
+    NotComparableError unless ``anyway`` is set, and UsageError for unusable sides.
     """
     _check(old, new)
     before, after = _pooled(old), _pooled(new)
@@ -136,7 +127,7 @@ def _add_scenario(pooled: _Pooled, run: StoredRun) -> None:
     if result is None:
         why = "its summary is missing" if run.manifest.complete else "it was aborted"
         raise UsageError(f"{run.id} has no results: {why}")
-    # if each repeat has its own folder, its figures are those of that run alone
+    # if each repeat has its own folder, its metrics are those of that run alone
     samples = (run_sample(result),) if run.manifest.group else repetition_samples(result)
     pooled.manifests.append(run.manifest)
     pooled.samples += samples
@@ -172,7 +163,6 @@ def _add_drill(pooled: _Pooled, run: StoredRun) -> None:
 
 
 def _weak_points(id: str, result: ScenarioResult) -> list[str]:
-    """What makes the figures of a run less reliable, one sentence each."""
     notes = []
     if result.generator_bound is not None:
         notes.append(f"{id}: the generator, not the cluster, was the limit: {result.generator_bound.reason}")
@@ -206,8 +196,8 @@ def _name(before: _Pooled, after: _Pooled) -> str:
 
 
 def _metrics(before: _Pooled, after: _Pooled) -> list[Metric]:
-    """The metrics with a figure on at least one side. Reads and writes are separate if every run has both, since a
-    percentile of both together mostly reflects their numbers."""
+    """Return the metrics with a value on at least one side. Reads and writes are separate if every run has both, since
+    a combined percentile mostly reflects their proportion."""
     samples = (*before.samples, *after.samples)
     there = {name for sample in samples for name, value in sample.figures.items() if value is not None}
     apart = all(sample.figures.get("reads_p50_us") and sample.figures.get("writes_p50_us") for sample in samples)
@@ -226,14 +216,13 @@ def _faults(pooled: _Pooled) -> str:
 
 
 def _lost_writes(before: _Pooled, after: _Pooled) -> list[str]:
-    """A sentence about lost writes: unlike other figures they have no noise, so a single one matters."""
+    """Report any lost write: unlike other metrics, lost writes have no noise."""
     if not (before.lost or after.lost):
         return []
     return [f"acknowledged writes that were lost, or diverged: {before.lost:,} before, {after.lost:,} now"]
 
 
 def _left_out(metrics: Sequence[Metric]) -> list[str]:
-    """A sentence about percentiles that no run has, because they would be its maximum."""
     shown = {metric.name for metric in metrics}
     kinds = zip(OF_ALL, OF_READS, OF_WRITES, strict=True)
     missing = [same[0].words for same in kinds if shown.isdisjoint(metric.name for metric in same)]

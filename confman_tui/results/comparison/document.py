@@ -12,7 +12,6 @@ from confman_tui.results.formatting import iso, rounded
 
 
 def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> dict[str, Any]:
-    """The document of ``confman-tui compare --json``; ``problems`` is left out if there is none."""
     document: dict[str, Any] = {
         "version": __version__,
         "worse": any(one.is_worse for one in comparisons),
@@ -24,7 +23,6 @@ def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequenc
 
 
 def comparison_document(comparison: RunComparison) -> dict[str, Any]:
-    """One comparison. ``not_comparable`` has the reasons why the runs are not comparable, if there are any."""
     return {
         "name": comparison.name,
         "old": _side(comparison.old),
@@ -50,9 +48,10 @@ def _side(side: Side) -> dict[str, Any]:
 
 
 def _metric(compared: MetricComparison) -> dict[str, Any]:
-    """Figures and ``shift`` are in the metric's unit (``us`` are µs). ``change`` is a share of the old figure (0.03 is
-    3 % more) or, for metrics that are shares, the difference. ``p`` is for this metric alone, ``p_together`` for all
-    metrics together."""
+    """Serialize one metric. ``change`` is relative (0.03 is 3 % more) or, for shares, the difference.
+
+    Values and ``shift`` are in the metric's unit. ``p_together`` is ``p`` corrected for all metrics.
+    """
     return {
         "metric": compared.metric.name,
         "unit": str(compared.metric.unit),

@@ -1,4 +1,4 @@
-"""Judges each metric of two sets of samples. Pure."""
+"""Decides for each metric whether two sets of samples differ significantly."""
 
 from __future__ import annotations
 
@@ -13,19 +13,11 @@ from confman_tui.results.statistics.two_samples import Shift, mann_whitney, welc
 
 
 def judged(metrics: Sequence[Metric], old: Sequence[Figures], new: Sequence[Figures]) -> tuple[MetricComparison, ...]:
-    """Compare metric by metric.
+    """Compare the old and new samples metric by metric.
 
-    A metric is better or worse when three things hold: its own test and interval show a change; the change is still
-    improbable when all metrics are tested together (`confman_tui.results.statistics.joint_test`), so that at most 5 %
-    of equal pairs are called different in any metric; and it is large enough to matter (`Metric.least`).
-
-    With too few samples for the joint test, only means are judged, by Welch's test, which assumes a normal
-    distribution. Since no other metric can be called different then, the error rate stays the same.
-
-    Args:
-        metrics: the metrics in the order of display.
-        old: the old samples.
-        new: the new samples.
+    A metric is better or worse if its own test and interval show a change, the joint test of all metrics confirms it
+    (so that at most 5 % of equal pairs differ in any metric), and it reaches `ComparedMetric.min_change`. With too few
+    samples for the joint test, only means are checked, by Welch's test, at the same error rate.
     """
     shifts = [_shift(metric, _values(metric, old), _values(metric, new)) for metric in metrics]
     if can_differ(len(old), len(new)):
@@ -55,8 +47,7 @@ def _shift(metric: Metric, old: Sequence[float], new: Sequence[float]) -> Shift 
 
 
 def _holm(metrics: Sequence[Metric], shifts: Sequence[Shift | None]) -> list[float | None]:
-    """The corrected p of the means only: each times the number of those not yet found (S. Holm, "A simple sequentially
-    rejective multiple test procedure", Scandinavian Journal of Statistics 6, 1979)."""
+    """Correct the p-values of the means for multiple tests (S. Holm, Scandinavian Journal of Statistics 6, 1979)."""
     known = sorted(
         (shift.p, at)
         for at, (metric, shift) in enumerate(zip(metrics, shifts, strict=True))
@@ -74,7 +65,7 @@ def _compared(
 ) -> MetricComparison:
     middle = fmean if metric.method is Method.WELCH else median
     if metric.method is Method.MANN_WHITNEY and not can_differ(len(old), len(new)):
-        # there may be few samples in total, or few with this figure
+        # there may be few samples in total, or few with this metric
         together = None
     compared = MetricComparison(
         metric=metric,
@@ -93,8 +84,7 @@ def _compared(
 
 
 def _including_zero(compared: MetricComparison) -> MetricComparison:
-    """Extend the interval to 0. It ignores the other metrics and the least change that counts, so it can exclude 0
-    where the verdict shows no difference; a wider interval still covers the true change."""
+    """Extend the interval to 0, so that it agrees with a verdict of no difference; it still covers the true change."""
     low, high = compared.shift_low, compared.shift_high
     if low is None or high is None:
         return compared

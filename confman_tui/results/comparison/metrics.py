@@ -1,4 +1,4 @@
-"""The metrics of comparisons, and their figures in one run or one round of a drill."""
+"""The metrics that are compared, and their values in one run or drill round."""
 
 from __future__ import annotations
 
@@ -16,15 +16,14 @@ from confman_tui.results.statistics.drill_rounds import figures_of
 from confman_tui.results.tables.election_words import STEP_NAMES
 
 LEAST = 0.01
-"""Least change of throughput and median: smaller ones don't matter, however certain they are."""
+"""The smallest relative change of throughput or median that counts, however significant."""
 LEAST_OF_TAIL = 0.05
-"""Least change of the tail of latencies, and of the steps of an election."""
+"""The smallest relative change that counts for tail latencies and election steps."""
 LEAST_OF_FAILURES = 0.001
-"""Least change of failures, as a share of all requests."""
+"""The smallest change of failures that counts, as a share of all requests."""
 
 LESSER = 0.8
-"""Weight of the less important metrics: all except throughput, median, p99, failures, the new leader's election and the
-time without writes. Their large number should not hide a change of the important ones."""
+"""The many secondary metrics weigh less in the joint test, so that they don't hide a change in the main ones."""
 
 _PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p999": 99.9}
 _WORDS = {"p999": "p99.9"}
@@ -36,11 +35,9 @@ _STEPS = {
     "without_writes_s": "write downtime",
     "return_s": "node recovery",
 }
-"""The steps of an election (`confman_tui.results.statistics.drill_rounds.figures_of`), in words."""
 
 
 def _latencies(kind: str) -> tuple[Metric, ...]:
-    """The metrics of latencies (median, tail, maximum) of ``reads``, of ``writes``, or of all requests (empty)."""
     said = f"{kind} " if kind else ""
     return tuple(
         Metric(
@@ -70,10 +67,9 @@ ELECTIONS = tuple(
 STALL = Metric("client_stall_s", "client stall", Unit.SECONDS, LEAST_OF_TAIL, weight=LESSER, floor=0.3)
 """A shorter stall is only the slowest request, which is compared as the maximum latency."""
 METRICS = (CAPACITY, THROUGHPUT, *OF_ALL, *OF_READS, *OF_WRITES, FAILED, *ELECTIONS, STALL)
-"""All metrics in the order of display."""
 
 Figures = Mapping[str, float | None]
-"""Figures by their metric's name, in its unit; None or missing: not known."""
+"""Values by metric name, each in the metric's unit; None or missing if unknown."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,13 +80,12 @@ class Sample:
     started: float
     """In seconds since the epoch."""
     entries_before: int | None
-    """Entries on the cluster before it; None if not known."""
+    """Keys in the cluster at the start; None if unknown."""
     whole: bool = True
-    """Whether it was not stopped early."""
 
 
 def run_sample(result: ScenarioResult) -> Sample:
-    """The result's own (latest) run."""
+    """Return the sample of the result's latest run."""
     outcome = result.outcome
     elections = [one for one in result.elections if outcome.started - result.warmup_s <= one.origin <= outcome.ended]
     figures = {
@@ -105,7 +100,7 @@ def run_sample(result: ScenarioResult) -> Sample:
 
 
 def repetition_samples(result: ScenarioResult) -> tuple[Sample, ...]:
-    """The samples of all repeated runs in a result. Except for the last run, only some percentiles were kept."""
+    """Return a sample per repeat. Only some percentiles are saved for all but the last run."""
     if not result.repeats:
         return (run_sample(result),)
     return (*(_repetition_sample(result, run) for run in result.repeats[:-1]), run_sample(result))
@@ -128,12 +123,11 @@ def _repetition_sample(result: ScenarioResult, run: Repetition) -> Sample:
 
 
 def round_sample(round_: DrillRound, started: float, entries_before: int | None) -> Sample:
-    """A round of a drill that could be judged."""
     return Sample(figures_of(round_), round_.fault.at if round_.fault else started, entries_before)
 
 
 def _of_all(outcome: RunOutcome) -> dict[str, float | None]:
-    """Percentiles that equal the maximum, because of too few requests, are left out."""
+    """Return the percentiles, with None for those that equal the maximum because of too few requests."""
     ok = outcome.reads_ok + outcome.writes_ok
     figures: dict[str, float | None] = {
         f"{name}_us": None if is_greatest(percent, ok) else getattr(outcome, f"{name}_us")
@@ -143,7 +137,6 @@ def _of_all(outcome: RunOutcome) -> dict[str, float | None]:
 
 
 def _of_kinds(outcome: RunOutcome) -> dict[str, float | None]:
-    """Latencies of reads and writes separately, if there were both."""
     if not (outcome.reads_ok and outcome.writes_ok and outcome.read_histogram and outcome.write_histogram):
         return {}
     figures: dict[str, float | None] = {}
@@ -151,7 +144,7 @@ def _of_kinds(outcome: RunOutcome) -> dict[str, float | None]:
         try:
             slots = slots_of(text)
         except Exception:
-            # The library may raise anything for a damaged text. The figures of all requests can still be compared.
+            # The library may raise anything for a damaged text. The overall latencies can still be compared.
             return {}
         if not slots:
             return {}
@@ -163,7 +156,7 @@ def _of_kinds(outcome: RunOutcome) -> dict[str, float | None]:
 
 
 def _of_elections(elections: list[Election]) -> dict[str, float | None]:
-    """The median of each step over a run's elections: the run is one sample, however many elections it had."""
+    """Return the median of each step: a run is one sample, however many elections it had."""
     rounds = [figures_of(DrillRound(1, 1, one.fault, True, "", one)) for one in elections if not one.stalled]
     found: dict[str, float | None] = {}
     for name in _STEPS:

@@ -22,16 +22,10 @@ from confman_tui.results.tables.model import Table, Tone
 _HEADING = ("metric", "old", "new", "change", "95 % interval", "verdict")
 _TONES: dict[Verdict, Tone] = {Verdict.BETTER: "good", Verdict.WORSE: "bad"}
 NOT_COMPARABLE = "NOT COMPARABLE, compared anyway"
-"""Introduces the reasons in each output."""
 
 
 def comparison_text(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
-    """A table for each comparison, at most 100 columns wide, with its sentences and a legend.
-
-    Args:
-        comparisons: in the order to show.
-        problems: what could not be compared, one sentence each.
-    """
+    """Return a table per comparison, at most 100 columns wide, then the problems and a legend."""
     blocks = [_block(one) for one in comparisons]
     if problems:
         blocks.append("\n".join(map(wrapped, problems)))
@@ -43,7 +37,6 @@ def _block(comparison: RunComparison) -> str:
 
 
 def opening(comparison: RunComparison) -> list[str]:
-    """What stands above the table: the verdict, the two sides, what differed, and why they are not comparable if so."""
     unlike = [f"{NOT_COMPARABLE}: {'; '.join(comparison.not_comparable)}"] * bool(comparison.not_comparable)
     changed = [f"what differed: {'; '.join(comparison.experiment)}"] * bool(comparison.experiment)
     sides = side_words("old", comparison.old), side_words("new", comparison.new)
@@ -51,7 +44,7 @@ def opening(comparison: RunComparison) -> list[str]:
 
 
 def comparison_table(comparison: RunComparison) -> Table:
-    """Old, new and change of each metric; interval and verdict unless there are too few runs for any."""
+    """Tabulate each metric's change; interval and verdict are omitted if there are too few runs for any."""
     columns = 4 if all(one.verdict is Verdict.TOO_FEW for one in comparison.metrics) else len(_HEADING)
     rows = [
         (
@@ -65,11 +58,10 @@ def comparison_table(comparison: RunComparison) -> Table:
 
 
 def comparison_tables(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> list[Table]:
-    """For a report: each table with all its sentences below it."""
+    """Return the tables for a report, each with its intro lines and legend as notes."""
     tables = [replace(comparison_table(one), notes=(*opening(one), *one.notes, *ABOUT)) for one in comparisons]
     return [table for table in (*tables, Table("Not compared", (), (), problems)) if table]
 
 
 def comparison_markdown(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
-    """The same as Markdown."""
     return "\n\n".join(map(as_markdown, comparison_tables(comparisons, problems)))

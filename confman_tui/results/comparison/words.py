@@ -1,4 +1,4 @@
-"""Formats comparisons: figures with their units, changes, sentences. Used by table, Markdown, report and screen."""
+"""Formats the values, changes and summaries of comparisons for tables, reports and the TUI."""
 
 from __future__ import annotations
 
@@ -9,9 +9,7 @@ from confman_tui.results.comparison.model import MetricComparison, RunComparison
 from confman_tui.results.formatting import milliseconds, one_line, sensible
 
 UNIT_WORDS = {Unit.PER_SECOND: "req/s", Unit.MICROSECONDS: "ms", Unit.SECONDS: "s", Unit.SHARE: "%"}
-"""The units in which figures are shown."""
 _LEADING = ("rps", "p50_us", "p99_us", "without_writes_s", "client_stall_s")
-"""The metrics that a summary names first, and alone where there is no verdict."""
 ABOUT = (
     "throughput: difference of means, with Welch's interval; other metrics: Hodges-Lehmann shift of medians, with the "
     "Mann-Whitney interval; each run or drill round is one sample",
@@ -19,16 +17,14 @@ ABOUT = (
     "latency, elections), 1 % (throughput, median) or 0.1 % of the requests (failures); otherwise the interval is "
     "extended to 0",
 )
-"""The meaning of columns and verdicts."""
 
 
 def metric_words(compared: MetricComparison) -> str:
-    """``p99 ms``: the metric and the unit that its figures are shown in."""
     return f"{compared.metric.words} {UNIT_WORDS[compared.metric.unit]}"
 
 
 def figure(value: float | None, unit: Unit) -> str:
-    """A figure in the unit that it is shown in, without naming it; ``-`` for None."""
+    """Format a value in its display unit, without naming the unit; ``-`` for None."""
     if value is None:
         return "-"
     if unit is Unit.MICROSECONDS:
@@ -37,7 +33,6 @@ def figure(value: float | None, unit: Unit) -> str:
 
 
 def change_words(compared: MetricComparison) -> str:
-    """``+10.2 %``; of a share, whose change is a difference, ``+0.12 points``; ``-`` where there is none."""
     change = compared.change
     if change is None:
         return "-"
@@ -45,7 +40,6 @@ def change_words(compared: MetricComparison) -> str:
 
 
 def interval_words(compared: MetricComparison) -> str:
-    """``+8.1 … +12.4 %``; ``-`` where it is not known."""
     low, high = compared.change_low, compared.change_high
     if low is None or high is None:
         return "-"
@@ -60,7 +54,7 @@ def _signed(share: float) -> str:
 
 
 def summary(comparison: RunComparison) -> str:
-    """The verdict in a sentence: what is worse, what is better, how many metrics show nothing."""
+    """Return one sentence that says which metrics are worse, better or unchanged."""
     if comparison.metrics and all(one.verdict is Verdict.TOO_FEW for one in comparison.metrics):
         main = [one for one in comparison.metrics if one.metric.name in _LEADING] or comparison.metrics[:3]
         changes = ", ".join(f"{one.metric.words} {change_words(one)}" for one in main)
@@ -77,7 +71,6 @@ def summary(comparison: RunComparison) -> str:
 
 
 def _tail(comparison: RunComparison) -> str:
-    """A remark if only the tail changed and the median shows no difference."""
     found = []
     for prefix, median in (("", "the median"), ("reads_", "reads median"), ("writes_", "writes median")):
         middle = next((one for one in comparison.metrics if one.metric.name == f"{prefix}p50_us"), None)
@@ -92,7 +85,6 @@ def _tail(comparison: RunComparison) -> str:
 
 
 def side_words(name: str, side: Side) -> str:
-    """``old: before the fix, 5 runs from 2026-11-24 13:30``."""
     when = datetime.fromtimestamp(side.started).strftime("%Y-%m-%d %H:%M")
     runs = f"{side.runs} {side.counted}{'s' if side.runs != 1 else ''}"
     entries = "" if side.entries_before is None else f", {side.entries_before:,.0f} keys at start"
@@ -100,7 +92,6 @@ def side_words(name: str, side: Side) -> str:
 
 
 def worse_words(comparisons: Sequence[RunComparison]) -> str:
-    """``write-10u: p99, p99.9; read-10u: throughput``: all metrics that are worse; empty if none is."""
     return "; ".join(
         f"{one.name}: {', '.join(found.metric.words for found in one.of(Verdict.WORSE))}"
         for one in comparisons

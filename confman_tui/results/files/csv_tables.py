@@ -18,29 +18,21 @@ from confman_tui.results.formatting import one_line
 
 _SEPARATORS = ",;\t|"
 _ROWS_ABOVE = 20
-"""At most so many rows are above the heading."""
 _BLANKS = " \u00a0\u202f'\u2019"
-"""Signs that some countries put between groups of digits."""
 _NUMBER = re.compile(rf"[+-]?\d[\d.,{_BLANKS}]*([eE][+-]?\d+)?")
 _GROUPED = re.compile(r"[+-]?[1-9]\d{0,2}([.,])\d{3}(\1\d{3})*")
 """A whole number with groups of digits, or, with a single group, one with three decimals."""
 _POINT, _COMMA = ".", ","
 
 Row = dict[str, str | None]
-"""Cells by the name of their column; None where the line ends before."""
+"""Cells by column name; None for cells missing from a short line."""
 
 
 def read_table(data: bytes, needed: Collection[str], others: Collection[str] = ()) -> Iterator[Row]:
-    """The rows below the heading, with numbers as Python writes them. Blank rows are left out.
+    """Yield the non-blank rows below the heading, with numbers in Python's notation.
 
-    Args:
-        data: the file's content.
-        needed: columns without which it is another file.
-        others: further known columns. Those that are not known keep the names that they have.
-
-    Raises:
-        ValueError: it is no such table, or a number can be meant in two ways. The text is the end of a sentence about
-            the file.
+    ``needed`` and ``others`` are the required and optional columns. A missing column or an ambiguous number raises
+    ValueError, whose text completes a sentence that starts with the file's name.
     """
     text = _text(data)
     separator, above, names = _heading(text, needed, others)
@@ -65,7 +57,6 @@ def _text(data: bytes) -> str:
 
 
 def _cells(text: str, separator: str) -> Iterator[tuple[int, list[str]]]:
-    """Each row with the number of its last line."""
     reader = csv.reader(io.StringIO(text), delimiter=separator, skipinitialspace=True)
     try:
         for cells in reader:
@@ -75,7 +66,7 @@ def _cells(text: str, separator: str) -> Iterator[tuple[int, list[str]]]:
 
 
 def _heading(text: str, needed: Collection[str], others: Collection[str]) -> tuple[str, int, list[str]]:
-    """The separator, the number of rows above the heading, and the names of the columns."""
+    """Return the separator, the number of rows above the heading, and the column names."""
     known = {name.casefold(): name for name in (*needed, *others)}
     best: tuple[str, ...] = tuple(needed)
     for separator in _SEPARATORS:
@@ -113,7 +104,6 @@ class _Numbers:
         self._decimal = next(iter(marks), _POINT)
 
     def plain(self, cell: str) -> str:
-        """The cell; if it is a number, as Python writes it, and without decimals where they are zeros."""
         if not cell or cell.isdecimal() or not _NUMBER.fullmatch(cell):
             return cell.replace("\u00a0", " ")
         for sign in (*_BLANKS, _COMMA if self._decimal == _POINT else _POINT):
@@ -122,7 +112,7 @@ class _Numbers:
 
 
 def _decimal_mark(number: str) -> str:
-    """The mark before its decimals; empty if it has none, or if that can't be told."""
+    """Return the number's decimal mark; empty if it has none or is ambiguous."""
     last = max(_POINT, _COMMA, key=number.rfind)
     if len({_POINT, _COMMA} & set(number)) == 2:
         return last

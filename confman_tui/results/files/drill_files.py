@@ -1,5 +1,4 @@
-"""Writes and reads the files of an election drill: ``_drill_rounds.csv``, ``_drill.json`` and the same document for
-``--json``."""
+"""Writes and reads a drill's ``_drill_rounds.csv`` and ``_drill.json``, and builds its ``--json`` document."""
 
 from __future__ import annotations
 
@@ -33,8 +32,7 @@ _COLUMNS = (
 
 
 def _round_document(round_: DrillRound) -> dict[str, Any]:
-    """A round as JSON has it, and the CSV without ``back``: see `figures_of`; ``no_return``: why the node had not
-    caught up; ``back``: its return and what that cost."""
+    """Serialize a round: `round_metrics`, its recovery (``back``), and why the node did not recover (``no_return``)."""
     fault, election = round_.fault, round_.election
     return {
         "round": round_.number,
@@ -58,7 +56,6 @@ def _round_document(round_: DrillRound) -> dict[str, Any]:
 def drill_document(
     ended: DrillEnded, cluster: Mapping[str, Any] | None = None, tier: str | None = None
 ) -> dict[str, Any]:
-    """What ``confman-tui drill --json`` prints."""
     return {
         "version": __version__,
         "cluster": None if cluster is None else cluster_document(cluster),
@@ -93,11 +90,8 @@ def _rolling_document(ended: DrillEnded) -> dict[str, Any]:
 def save_drill(
     ended: DrillEnded, directory: Path, tier: str, cluster: Mapping[str, Any] | None = None
 ) -> tuple[Path, ...]:
-    """Write ``{tier}-drill_rounds.csv`` and ``{tier}-drill.json``; returns their paths.
-
-    Raises:
-        ResultsError: one can't be written. Earlier results stay whole.
-    """
+    """Write the drill's CSV and JSON files and return their paths. Raises ResultsError, leaving earlier files
+    intact."""
     document = drill_document(ended, cluster, tier)
     cells = [{name: row[name] for name in _COLUMNS} for row in document["rounds"]]
     table = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, cells)
@@ -106,7 +100,7 @@ def save_drill(
 
 
 def _details(round_: DrillRound) -> dict[str, Any]:
-    """The fields of a round besides its figures, from which it can be restored."""
+    """Return the further fields that are needed to restore the round."""
     fault, election = round_.fault, round_.election
     return {
         "total": round_.total,
@@ -120,11 +114,7 @@ def _details(round_: DrillRound) -> dict[str, Any]:
 
 
 def read_drill(path: Path) -> DrillEnded:
-    """A drill as `save_drill` wrote it.
-
-    Raises:
-        ResultsError: the file can't be read or is no such drill; names the file.
-    """
+    """Read a file of `save_drill`. Raises ResultsError if it is unreadable or invalid."""
     try:
         document = read_json(path, "drill")
         verdict = document["verification"]

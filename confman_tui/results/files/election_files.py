@@ -1,4 +1,4 @@
-"""Elections and verdicts as rows: ``_elections.csv``, ``_verification.csv``, ``_lost.csv`` and their names in JSON."""
+"""Writes elections and durability results as JSON and to ``_elections.csv``, ``_verification.csv``, ``_lost.csv``."""
 
 from __future__ import annotations
 
@@ -22,12 +22,10 @@ _COLUMNS = (
     *("cause", "evidence", "stuck_writes", "stuck_s", "stuck_on", "transfer", "client_stall_s", "stalled_users"),
 )
 _ADDED_LATER = {"detected_s", "writes_from_poll", "stalled", *_COLUMNS[_COLUMNS.index("cause") :]}
-"""Fields that are missing in files of early versions."""
 
 
 def election_document(election: Election, first: float | None = None) -> dict[str, Any]:
-    """An election as JSON and the CSV have it: steps in seconds from ``origin``, None for a step not seen. ``stalled``:
-    the leader was lost for a while and led on in its term, nobody was elected. ``first``: see `iso`."""
+    """Serialize an election, with steps in seconds from ``origin`` (None if not seen). For ``first``, see `iso`."""
     document = to_json(election)
     fault = document["fault"] or {"kind": None, "node": None, "by": None}
     document["origin"] = iso(election.origin, "microseconds", first)
@@ -36,13 +34,7 @@ def election_document(election: Election, first: float | None = None) -> dict[st
 
 
 def election_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields of the `Election` that `election_document` wrote, their types not yet checked.
-
-    A fault's time is not stored separately, because it is the election's origin.
-
-    Raises:
-        AttributeError, KeyError, TypeError, ValueError: `election_document` wrote no such thing.
-    """
+    """Invert `election_document`, without checking types. Raises one of `formats.INVALID_DOCUMENT_ERRORS`."""
     if not set(_COLUMNS) - _ADDED_LATER <= document.keys():
         raise KeyError("a step or figure")
     origin = from_iso(document["origin"])
@@ -54,7 +46,6 @@ def election_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def verification_document(verification: Verification | None) -> dict[str, Any] | None:
-    """A verdict in JSON's form; None if nothing was verified."""
     if verification is None:
         return None
     verdict = {"judged": verification.judged, "passed": verification.passed}
@@ -62,10 +53,9 @@ def verification_document(verification: Verification | None) -> dict[str, Any] |
 
 
 def verification_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields of the `Verification` that `verification_document` wrote, their types not yet checked; KeyError
-    without one of the counts: no count may pass for none lost.
+    """Invert `verification_document`, without checking types. Early versions stored only lost and phantom keys.
 
-    Early versions only stored the keys of lost and phantom writes.
+    A missing count raises KeyError, so that it can't pass for zero lost writes.
     """
     broken = document.get("broken")
     if broken is None:
@@ -74,12 +64,7 @@ def verification_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def write_elections(directory: Path, tier: str, scenario: str, elections: Sequence[Election]) -> Path:
-    """Write ``_elections.csv``, one row per election. Without any, only the heading is written, to replace the file of
-    an earlier run.
-
-    Raises:
-        ResultsError: it can't be written.
-    """
+    """Write ``_elections.csv``, even without elections, to replace an earlier run's file. Raises ResultsError."""
     path = path_of(directory, tier, scenario, "elections.csv")
     return write_rows(path, _COLUMNS, [election_document(election, elections[0].origin) for election in elections])
 
@@ -91,12 +76,7 @@ _VERDICT_COLUMNS = (
 
 
 def write_verdict(directory: Path, tier: str, scenario: str, verification: Verification | None) -> Path | None:
-    """Write ``_verification.csv``, the verdict on a run's writes in one row, with the same names as in JSON; without a
-    verdict, remove an earlier file.
-
-    Raises:
-        ResultsError: it can't be written.
-    """
+    """Write ``_verification.csv``, or remove an earlier run's file if nothing was verified. Raises ResultsError."""
     path = path_of(directory, tier, scenario, "verification.csv")
     document = verification_document(verification)
     if document is None:
@@ -106,12 +86,7 @@ def write_verdict(directory: Path, tier: str, scenario: str, verification: Verif
 
 
 def write_lost(directory: Path, tier: str, scenario: str, verification: Verification | None) -> Path | None:
-    """Write ``_lost.csv``: a row for each lost, diverged or phantom write, with its state on each node and the number
-    of nodes that were read; without any, remove an earlier file.
-
-    Raises:
-        ResultsError: it can't be written.
-    """
+    """Write the lost, diverged and phantom writes to ``_lost.csv``; without any, remove it. Raises ResultsError."""
     path = path_of(directory, tier, scenario, "lost.csv")
     if verification is None or not verification.broken:
         remove(path)

@@ -18,7 +18,6 @@ _PACKAGES = ("locust", "geventhttpclient", "gevent", "textual", "httpx")
 
 
 def circumstances(settings: Settings, cluster: Mapping[str, Any]) -> dict[str, Any]:
-    """The description for a results file."""
     return {
         "version": __version__,
         "cluster": cluster_document(cluster),
@@ -29,8 +28,7 @@ def circumstances(settings: Settings, cluster: Mapping[str, Any]) -> dict[str, A
 
 
 def cluster_document(cluster: Mapping[str, Any]) -> dict[str, Any]:
-    """The measured cluster; None for unknown fields. ``system`` only if it is known (since etcd is), and ``insecure``
-    only if certificates were not checked."""
+    """Serialize the cluster. ``system``, ``cluster_id``, ``members`` and ``insecure`` appear only if set."""
     known = {name: cluster.get(name) for name in ("nodes", "leader", "term")}
     return known | {
         name: cluster[name] for name in ("system", "cluster_id", "members", "insecure") if cluster.get(name)
@@ -39,7 +37,6 @@ def cluster_document(cluster: Mapping[str, Any]) -> dict[str, Any]:
 
 @cache
 def versions() -> dict[str, str]:
-    """Versions of the program, of Python and of packages that may affect the figures."""
     found = {"confman-tui": __version__, "python": platform.python_version()}
     for name in _PACKAGES:
         try:
@@ -52,7 +49,7 @@ def versions() -> dict[str, str]:
 
 @cache
 def machine() -> dict[str, Any]:
-    """Processor, memory (in bytes) and kernel. Without the host name, since results may be shared."""
+    """Describe processor, memory and kernel, without the host name, since results may be shared."""
     return {
         "cpu_count": os.cpu_count(),
         "cpu_usable": usable_cores(),

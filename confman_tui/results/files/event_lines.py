@@ -1,8 +1,4 @@
-"""Reads a run's events back from the file that `confman_tui.session.event_log.event_file` wrote, as far as it is
-undamaged.
-
-Whoever reads them says which kinds of events they want; `confman_tui.session.event_log.event_codec` knows all.
-"""
+"""Reads a saved run's event log (`confman_tui.session.event_log`), skipping damaged parts."""
 
 from __future__ import annotations
 
@@ -17,15 +13,11 @@ import msgspec
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 
 FORMAT = 1
-"""The version of the format. It stays when events or fields are added, and rises when older programs would misread the
-lines."""
+"""Raised only when older programs would misread the lines, not when events or fields are added."""
 GZIP = 31
 MOST_FILE_BYTES = 1 << 29
-"""A larger file is not read."""
 MOST_PLAIN_BYTES = 1 << 31
-"""Most bytes that are unpacked; the rest is not read."""
 MOST_LINE_BYTES = 1 << 23
-"""Longer lines are skipped."""
 LATEST = 4_102_444_800.0
 """Events from 2100 or later are skipped: arithmetic with such times would fail."""
 _MAGIC = b"\x1f\x8b\x08"
@@ -50,41 +42,31 @@ class Header(msgspec.Struct):
 
 
 class EventLineError(ValueError):
-    """A line is not an event of this version."""
+    """A line of the event log can't be decoded."""
 
 
 class UnknownEventError(EventLineError):
-    """The line is valid, but the event is not among the known ones."""
+    """The line is valid, but its event class is unknown."""
 
 
 class LineDecoder:
-    """Decodes lines. Its decoders are created once and reused."""
+    """Decodes event log lines into instances of the given event classes."""
 
     def __init__(self, kinds: Iterable[type]) -> None:
-        """``kinds``: the classes of the known events."""
         self._split = msgspec.json.Decoder(tuple[float, str, msgspec.Raw]).decode
         self._decoders: dict[str, Callable[..., Any]] = {
             kind.__name__: msgspec.json.Decoder(kind, dec_hook=_rich).decode for kind in kinds
         }
 
     def split(self, line: bytes) -> tuple[float, str, msgspec.Raw]:
-        """Split a line into the time, the event's name and its fields, for `decode`.
-
-        Raises:
-            EventLineError: the line is not valid.
-        """
+        """Split a line into its time, event name and raw fields. Raises EventLineError."""
         try:
             return self._split(line)
         except msgspec.MsgspecError as error:
             raise EventLineError(str(error)) from error
 
     def decode(self, name: str, fields: msgspec.Raw | bytes) -> Any:
-        """Decode the event.
-
-        Raises:
-            UnknownEventError: there is no event of that name.
-            EventLineError: the event has another form.
-        """
+        """Decode an event. Raises UnknownEventError for an unknown name, EventLineError for invalid fields."""
         decoder = self._decoders.get(name)
         if decoder is None:
             raise UnknownEventError(f"no event {name[:40]!r}")
@@ -104,21 +86,14 @@ class EventLines:
     """Reads a file of events. Damaged and unknown lines are skipped and counted."""
 
     def __init__(self, path: Path, codec: LineDecoder) -> None:
-        """Read the header. ``codec``: decodes the events.
-
-        Raises:
-            ResultsError: the file is missing, unreadable, too large, or not a file of events.
-        """
+        """Read the header. Raises ResultsError if the file is unreadable, too large or not an event log."""
         self.path = path
         self.codec = codec
         self.damaged = 0
-        """Damaged lines or parts found so far."""
         self.unknown = 0
-        """Events of unknown kinds found so far."""
         self.cut = False
-        """Whether the file holds more than this class reads."""
         self.truncated = False
-        """Whether its end is missing; known once it was read."""
+        """Whether the file's end is missing; known only after reading."""
         self._packed = self._read_whole()
         first = next(self._plain_lines(), b"")
         try:
@@ -129,7 +104,6 @@ class EventLines:
         self.started = header.started
         """The run's start, in seconds since the epoch."""
         self.program = header.program
-        """The version of confman-tui that wrote it."""
         self.damaged = 0
 
     def _read_whole(self) -> bytes:
@@ -144,7 +118,6 @@ class EventLines:
 
     @property
     def newer(self) -> bool:
-        """Whether a later version of this program wrote it in a newer format."""
         return self.version > FORMAT
 
     @property
@@ -167,7 +140,7 @@ class EventLines:
         return f"{self.path.name}: {'; '.join(parts)}" if parts else ""
 
     def __iter__(self) -> Iterator[tuple[float, Any]]:
-        """Each event with the time it was emitted, in order."""
+        """Yield (time emitted, event) in order."""
         for line in self.lines():
             try:
                 yield line.at, self.codec.decode(line.name, line.fields)
@@ -175,7 +148,7 @@ class EventLines:
                 self.count(error)
 
     def lines(self) -> Iterator[EventLine]:
-        """The lines, to be decoded later with `codec`; errors are to be passed to `count`."""
+        """Yield the undecoded lines. The caller decodes them with `codec` and passes errors to `count_error`."""
         self.damaged = self.unknown = 0
         self.cut = False
         plain, latest = self._plain_lines(), 0.0
@@ -195,14 +168,12 @@ class EventLines:
             yield EventLine(latest, name, fields)
 
     def count(self, error: ValueError) -> None:
-        """Count a line that can't be decoded."""
         if isinstance(error, UnknownEventError):
             self.unknown += 1
         else:
             self.damaged += 1
 
     def _plain_lines(self) -> Iterator[bytes]:
-        """The lines of all members; damaged and overlong ones are skipped and counted."""
         held = b""
         for piece in self._pieces():
             if piece is None:
@@ -223,7 +194,7 @@ class EventLines:
             self.damaged += 1
 
     def _pieces(self) -> Iterator[bytes | None]:
-        """The unpacked members, piece by piece; None for a part that can't be read."""
+        """Yield the decompressed data, and None for each damaged part."""
         data, left, place = self._packed, MOST_PLAIN_BYTES, 0
         while 0 <= place < len(data):
             member = _Member(data, place)
@@ -243,18 +214,14 @@ class EventLines:
 
 
 class _Member:
-    """One member of a gzip file."""
-
     def __init__(self, data: bytes, start: int) -> None:
         self._data, self._start = data, start
         self.end = len(data)
-        """The position after it, once it is read."""
         self.damaged = self.truncated = False
 
     @property
     def begins_well(self) -> bool:
-        """Whether its beginning can be unpacked and looks like a line. After damage, other bytes may look like a
-        member."""
+        """Whether the data unpacks to the start of a line; after damage, other bytes may look like a gzip header."""
         try:
             first = zlib.decompressobj(GZIP).decompress(self._data[self._start : self._start + 4096], 1)
         except zlib.error:

@@ -16,15 +16,13 @@ from confman_tui.results.files.output_folder import ResultsError, os_error_text,
 from confman_tui.results.formatting import rounded
 
 DAMAGE = (msgspec.ValidationError, ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError)
-"""Errors raised while reading a document that this program can't have written."""
 _LARGEST_FILE = 32 * 1024 * 1024
 _LARGEST_NUMBER = 1e15
 _T = TypeVar("_T")
 
 
 def to_json(value: object, digits: int = 6) -> Any:
-    """A value of the model as JSON holds it: dataclasses by the names of their fields, floats rounded, null for what is
-    not finite."""
+    """Convert a model value to JSON types, with floats rounded and non-finite ones as None."""
     return _rounded(msgspec.to_builtins(value), digits)
 
 
@@ -39,22 +37,14 @@ def _rounded(value: Any, digits: int) -> Any:
 
 
 def write_json(path: Path, document: Mapping[str, Any]) -> Path:
-    """Write the whole document, or leave the earlier file.
-
-    Raises:
-        ResultsError: it can't be written.
-    """
+    """Replace the file atomically. Raises ResultsError."""
     with replacing(path) as stream:
         stream.write(json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False) + "\n")
     return path
 
 
 def write_rows(path: Path, columns: Sequence[str], rows: Iterable[Mapping[str, Any]]) -> Path:
-    """Write a CSV table with its heading, or leave the earlier file.
-
-    Raises:
-        ResultsError: it can't be written.
-    """
+    """Replace the CSV file atomically. Raises ResultsError."""
     with replacing(path) as stream:
         writer = csv.DictWriter(stream, columns)
         writer.writeheader()
@@ -63,15 +53,9 @@ def write_rows(path: Path, columns: Sequence[str], rows: Iterable[Mapping[str, A
 
 
 def read_json(path: Path, what: str) -> Any:
-    """What a JSON file holds.
+    """Parse a JSON file; ``what`` names its kind in errors.
 
-    Args:
-        path: The file.
-        what: What it should hold, for the sentence: ``summary``, ``series``.
-
-    Raises:
-        ResultsError: the file can't be read or is far too large.
-        ValueError, RecursionError: it is not JSON.
+    Raises ResultsError if the file is unreadable or too large, ValueError or RecursionError if it is not JSON.
     """
     try:
         found = path.stat()
@@ -90,7 +74,7 @@ def read_json(path: Path, what: str) -> Any:
 
 
 def from_json(fields: object, kind: type[_T]) -> _T:
-    """A value of the model from its fields, every type and number checked; raises ValueError where one is wrong."""
+    """Build a model value from its fields. Raises ValueError for a wrong type or an implausible number."""
     value = msgspec.convert(fields, kind)
     _check_numbers(msgspec.to_builtins(value))
     return value
@@ -112,8 +96,7 @@ def _check_numbers(value: Any) -> None:
 
 
 def is_other_document(error: BaseException) -> bool:
-    """Whether one of the errors of `DAMAGE` says that fields are missing or of another type (the file is something
-    else), rather than that they hold wrong values."""
+    """Return whether the error is about missing or mistyped fields (another kind of file), not about wrong values."""
     if isinstance(error, msgspec.ValidationError):
         # msgspec distinguishes the two in its text only
         return ", got `" in str(error) or "missing required" in str(error)

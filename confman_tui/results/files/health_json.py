@@ -9,7 +9,7 @@ from confman_tui.results.formatting import rounded
 
 
 def health_document(health: ClusterHealth) -> dict[str, Any]:
-    """Every field is always present; null stands for what the system does not report."""
+    """Serialize the health. Every field is present, as null if the system does not report it."""
     return {
         "health": str(health.state),
         "failure_tolerance": health.tolerates,
@@ -22,7 +22,6 @@ def health_document(health: ClusterHealth) -> dict[str, Any]:
 
 
 def health_finding_document(finding: HealthFinding) -> dict[str, Any]:
-    """One finding."""
     return {
         "kind": str(finding.kind),
         "severity": str(finding.severity),

@@ -39,7 +39,7 @@ class _Part(msgspec.Struct):
     namespace: str
     operations: int
     saved: Annotated[int, msgspec.Meta(ge=0)]
-    """The first ones."""
+    """How many of the operations are in the file, counted from the first."""
 
 
 class _Header(_Version):
@@ -56,7 +56,7 @@ class _Header(_Version):
 
 @dataclass(frozen=True, slots=True)
 class SavedHistory:
-    """A history as it was read."""
+    """A run's operation history, read from its file."""
 
     history: RunHistory
     truncated: frozenset[str]
@@ -64,7 +64,6 @@ class SavedHistory:
 
 
 def truncation(status: Status) -> Finding:
-    """Says that a history was truncated."""
     summary = f"truncated at {MOST_SAVED:,} operations, so the run can't be checked again in full"
     return Finding(CHECK, status, summary, metrics={"saved": MOST_SAVED})
 
@@ -86,7 +85,7 @@ def save_history(folder: Path, history: RunHistory) -> bool:
 
 
 def _parts(log: OperationLog) -> Iterator[_Part]:
-    """Small parts, such as the registers, stay whole; large ones share the remaining room."""
+    """Divide the operation limit: small parts, such as the registers, stay whole, and large ones share the rest."""
     sizes = sorted((sum(map(len, chunks)) // RECORD.size, part) for part, chunks in log.parts.items())
     room = MOST_SAVED
     for place, (size, (read_back, namespace)) in enumerate(sizes):

@@ -15,20 +15,15 @@ from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
 SUFFIX = "_stats.csv"
 _NEEDED = ("Type", "Name", "Request Count", "Failure Count", "Requests/s", "Max Response Time")
 _KINDS = (("HEAD", "OPTIONS", *map(str.upper, READ_KINDS)), ("POST", "PATCH", *map(str.upper, WRITE_KINDS)))
-"""The methods of reads and of writes."""
 _TOTAL = "aggregated"
 _LARGEST = 4 * 1024 * 1024
 _LARGEST_NUMBER = 1e15
 
 
 def read_stats(path: Path, tier: str, scenario: str) -> ScenarioResult:
-    """A result from Locust's CSV alone.
+    """Build a result from Locust's CSV. Raises ResultsError if the file is unreadable or not Locust's.
 
-    Locust rounds percentiles (to 10 ms above 100 ms and so on), counts failed requests among its times, and says
-    neither why requests failed nor how many entries there were (-1).
-
-    Raises:
-        ResultsError: the file can't be read or is not Locust's; names the file.
+    Locust rounds percentiles, includes failures in latencies, and records no failure causes or key count (-1).
     """
     try:
         if path.stat().st_size > _LARGEST:
@@ -102,7 +97,7 @@ def _result(path: Path, tier: str, scenario: str, total: Row, rows: Sequence[Row
 
 
 def _number(row: Row, column: str) -> float:
-    """The cell's number; raises ValueError if it is none, or below zero."""
+    """Parse a cell. Raises ValueError unless it is a non-negative number."""
     text = row[column]
     try:
         number = float(text or "")
@@ -114,5 +109,4 @@ def _number(row: Row, column: str) -> float:
 
 
 def _count(row: Row, column: str) -> int:
-    """The same, a whole number."""
     return int(_number(row, column))

@@ -1,4 +1,4 @@
-"""What each node did in a run according to its metrics, as JSON."""
+"""Converts the server metrics that each node reported during a run to and from JSON."""
 
 from __future__ import annotations
 
@@ -13,8 +13,7 @@ from confman_tui.results.model import NodeMetrics
 
 
 def metrics_document(found: NodeMetrics) -> dict[str, Any]:
-    """The node and the fields of its `NodeActivity`. Durations are in ms and include their mean; None for what the node
-    never did."""
+    """Serialize a node's metrics. Durations are in ms, and None for operations that never occurred."""
     activity = found.activity
     document = {"node": found.node, **to_json(activity, 3)}
     for name in _durations(activity):
@@ -24,8 +23,7 @@ def metrics_document(found: NodeMetrics) -> dict[str, Any]:
 
 
 def metrics_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields of `NodeMetrics` from a document of `metrics_document`, with types not yet checked; raises one of
-    `formats.DAMAGE` for anything else."""
+    """Invert `metrics_document`, without checking types."""
     times = {"since": from_iso(document["since"]), "until": from_iso(document["until"])}
     activity = {name: value for name, value in document.items() if value is not None}
     return {"node": document["node"], "activity": {**activity, **times}}

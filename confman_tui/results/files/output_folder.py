@@ -25,7 +25,7 @@ _TRIAL = b"confman-tui\n" * 512
 
 
 class ResultsError(UsageError):
-    """A results file that can't be written or read; the sentence names it."""
+    """A results file can't be written or read; the message names the file."""
 
 
 class LeftOutError(ResultsError):
@@ -37,7 +37,6 @@ class LeftOutError(ResultsError):
 
 
 def os_error_text(error: OSError) -> str:
-    """Why a file operation failed, in words."""
     if error.errno in (errno.ENOSPC, errno.EDQUOT):
         return "the disk is full"
     if error.errno in (errno.EACCES, errno.EPERM):
@@ -48,18 +47,14 @@ def os_error_text(error: OSError) -> str:
 
 
 def path_of(directory: Path, tier: str, scenario: str, kind: str) -> Path:
-    """The file of a scenario's results, such as ``small-write-1u_summary.json`` for the kind ``summary.json``."""
+    """Return a result file's path, such as ``small-write-1u_summary.json`` for the kind ``summary.json``."""
     return directory / f"{tier}-{scenario}_{kind}"
 
 
 def check_writable(directory: Path) -> None:
-    """Create the folder if it is missing, and check that it is writable by writing to it.
+    """Create the folder if needed, test it, and remove leftovers of killed runs. Raises ResultsError.
 
-    Permissions alone would not show root's rights, read-only mounts and quotas. Incomplete files left by killed runs
-    are removed.
-
-    Raises:
-        ResultsError: names the folder and why.
+    The test is a real write, since permissions don't show root's rights, read-only mounts or quotas.
     """
     try:
         if directory.exists() and not directory.is_dir():
@@ -90,18 +85,17 @@ def _is_gone(pid: str) -> bool:
 
 
 def partial_of(path: Path) -> Path:
-    """The temporary name of an incomplete file. Files of processes that are gone are removed at the next start."""
+    """Return the temporary path under which this process writes the file."""
     return path.with_name(f".{path.name}.{os.getpid()}{_PARTIAL}")
 
 
 def sync_file(path: Path) -> None:
-    """Wait until the file is on the disk; raises OSError."""
     with path.open("rb") as stream:
         os.fsync(stream.fileno())
 
 
 def _is_open_end(path: Path) -> bool:
-    """Whether somebody reads from there already, so that another file in its place would reach nobody."""
+    """Return whether the path is a pipe, a device or our own output, whose reader would miss a replacement."""
     try:
         found = path.stat()
         return not stat.S_ISREG(found.st_mode) or any(os.path.samestat(found, os.fstat(number)) for number in (1, 2))
@@ -110,7 +104,7 @@ def _is_open_end(path: Path) -> bool:
 
 
 def keep_rights(old: Path, new: Path) -> None:
-    """Those who could read a file can read its successor, and nobody else; as far as this user may arrange that."""
+    """Copy mode and ownership, as far as this user is allowed to."""
     with contextlib.suppress(OSError):
         found = old.stat()
         new.chmod(found.st_mode & 0o777)
@@ -119,14 +113,10 @@ def keep_rights(old: Path, new: Path) -> None:
 
 @contextmanager
 def replacing(path: Path) -> Iterator[TextIO]:
-    """A text stream that replaces the file when the block ends without an error. Until then, the earlier file stays.
+    """Open a text stream that replaces the file only if the block succeeds. Raises ResultsError.
 
-    A link stays, and what it leads to is replaced. Pipes, devices, and files that this program's output goes to are
-    written to as they are; so are files that can't be replaced, because their folder is read-only or they are mounted
-    into a container.
-
-    Raises:
-        ResultsError: it can't be written.
+    Symlinks are followed. Pipes, devices, this program's own output, and files that can't be replaced (in a read-only
+    folder, or mounted into a container) are written in place.
     """
     target = Path(os.path.realpath(path))
     partial = partial_of(target)
@@ -158,11 +148,7 @@ def replacing(path: Path) -> Iterator[TextIO]:
 
 
 def remove(path: Path) -> None:
-    """Remove a file of an earlier run, if it exists, because it would contradict the present one.
-
-    Raises:
-        ResultsError: it can't be removed.
-    """
+    """Remove an earlier run's file, if any, which would contradict this run. Raises ResultsError."""
     try:
         path.unlink(missing_ok=True)
     except OSError as error:
@@ -175,13 +161,9 @@ def scratch_folder(directory: Path) -> Path:
 
 
 def publish(files: Mapping[Path, Path]) -> tuple[Path, ...]:
-    """Copy each file to its target, which is always either the old file or the new one, and return the targets.
-    Files that were never written are left out.
+    """Copy each existing file atomically to its target, and return the targets. Raises ResultsError at the first error.
 
-    Not a hard link: stock Locust with ``--csv``, or an editor, would write into the file and so change the saved run.
-
-    Raises:
-        ResultsError: a file can't be copied; it and the following ones are missing, and earlier files stay intact.
+    Hard links would let stock Locust's ``--csv``, or an editor, change the saved run.
     """
     placed = []
     for file, target in files.items():

@@ -1,4 +1,4 @@
-"""Writes the verdict on reads of registers: ``_reads.csv`` and a part of the JSON documents."""
+"""Writes the result of ``--check-reads`` to ``_reads.csv`` and JSON."""
 
 from __future__ import annotations
 
@@ -17,19 +17,13 @@ _COLUMNS = (
 
 
 def reads_document(verdict: ReadsVerdict | None) -> dict[str, Any] | None:
-    """The verdict by the names of its fields, with ``judged`` and ``unexplained``; None if reads were not checked."""
     if verdict is None:
         return None
     return {**to_json(verdict), "judged": verdict.judged, "unexplained": verdict.unexplained}
 
 
 def write_reads(directory: Path, tier: str, scenario: str, verdict: ReadsVerdict | None) -> Path | None:
-    """Write ``_reads.csv``, a row for each read that broke a guarantee (the first 1,000), or only the heading if none
-    did. If reads were not checked, remove an earlier file.
-
-    Raises:
-        ResultsError: it can't be written.
-    """
+    """Write the first 1,000 violations to ``_reads.csv``; if reads were not checked, remove it. Raises ResultsError."""
     path = path_of(directory, tier, scenario, "reads.csv")
     if verdict is None:
         remove(path)

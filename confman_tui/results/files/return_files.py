@@ -1,4 +1,4 @@
-"""The returns of nodes as rows (``_returns.csv``) and as JSON."""
+"""Writes node recoveries to ``_returns.csv`` and JSON."""
 
 from __future__ import annotations
 
@@ -16,24 +16,17 @@ _COLUMNS = tuple(field.name for field in fields(NodeReturn))
 
 
 def return_document(returned: NodeReturn, first: float | None = None) -> dict[str, Any]:
-    """A return as in JSON and the CSV, by field name: steps in seconds from ``at``, None for a step that was not
-    seen. ``first``: see `iso`."""
+    """Serialize a recovery, with steps in seconds from ``at`` (None if not seen). For ``first``, see `iso`."""
     return {**to_json(returned), "at": iso(returned.at, "microseconds", first)}
 
 
 def return_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields of `NodeReturn` from a document of `return_document`, with types not yet checked; raises one of
-    `formats.DAMAGE` for anything else."""
+    """Invert `recovery_document`, without checking types."""
     return {**document, "at": from_iso(document["at"])}
 
 
 def write_returns(directory: Path, tier: str, scenario: str, returns: Sequence[NodeReturn]) -> Path | None:
-    """Write ``_returns.csv`` with a row for each node that returned in the run; if there is none, remove an earlier
-    file.
-
-    Raises:
-        ResultsError: it can't be written.
-    """
+    """Write ``_returns.csv``, or remove an earlier run's file if no node recovered. Raises ResultsError."""
     path = path_of(directory, tier, scenario, "returns.csv")
     if not returns:
         remove(path)

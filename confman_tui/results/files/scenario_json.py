@@ -1,7 +1,6 @@
 """Converts a scenario's result to a JSON document and back.
 
-Most keys are names of the model's fields. The functions here handle the exceptions: times are texts with their zone,
-computed figures are included, and the outcome's fields are not nested.
+Keys are the model's field names, but times are ISO texts, derived metrics are added, and the outcome is flattened.
 """
 
 from __future__ import annotations
@@ -33,15 +32,10 @@ from confman_tui.results.statistics.repeats import spreads
 from confman_tui.results.verdict import verdict_of, word_of
 
 _ABSENT_ONCE = {"error_texts": {}, "per_node": {}, "redirected": 0, "stopped_early": False}
-"""Fields without a default that early versions did not write."""
 
 
 def scenario_document(result: ScenarioResult) -> dict[str, Any]:
-    """A scenario in the form of ``--json`` and of the top level of ``_summary.json``.
-
-    Latencies are of successful requests, in µs; ``rps`` counts successful requests. None: not known (results of
-    stock Locust). ``reads`` is where the reads went (``--reads``), None for a scenario that only writes.
-    """
+    """Serialize a result for ``--json`` and ``_summary.json``. Latencies (µs) and ``rps`` count successes only."""
     outcome = result.outcome
     return {
         "name": result.name,
@@ -115,7 +109,6 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
 
 
 def _timed(value: object, name: str) -> Any:
-    """A value as JSON, or null, with this field as a moment."""
     document = to_json(value)
     if document is not None and document[name] is not None:
         document[name] = iso(document[name], "microseconds")
@@ -127,8 +120,7 @@ def _timed_fields(document: Mapping[str, Any], name: str) -> dict[str, Any]:
 
 
 def verdict_document(ended: ScenarioResult | DrillEnded | Series) -> dict[str, Any]:
-    """The verdict: ``state`` (``passed``, ``failed``, ``marked``, ``not judged``), ``reasons`` in order of weight, and
-    the ``exit_code`` that follows from them by itself, and the ``findings`` of the checks."""
+    """Serialize the verdict: its state, exit code, reasons (most severe first) and findings."""
     verdict = verdict_of(ended)
     reasons = [{"exit_code": one.code, "word": word_of(one), "text": one.text} for one in verdict.reasons]
     findings = to_json(findings_of(ended))
@@ -152,7 +144,6 @@ def _per_second(count: int, result: ScenarioResult) -> float | None:
 
 
 def _operations(result: ScenarioResult, parts: Iterable[tuple[str, OperationOutcome]]) -> dict[str, dict[str, Any]]:
-    """The results of each operation that was sent, with the same field names as the scenario's."""
     return {
         str(kind): {
             "requests": part.requests,
@@ -164,12 +155,7 @@ def _operations(result: ScenarioResult, parts: Iterable[tuple[str, OperationOutc
 
 
 def _by_node(result: ScenarioResult) -> list[dict[str, Any]]:
-    """An entry for each node that received requests.
-
-    ``requests`` (of which ``reads`` and ``writes``) and ``failed`` count as those of the scenario do, and a redirected
-    one for the node it was sent to first. ``rps`` counts successful requests per second of the whole run; so the nodes'
-    add up to the scenario's.
-    """
+    """Serialize each node's requests. A redirected request counts for its first node; ``rps`` is over the whole run."""
     return [
         {
             "node": node.node,
@@ -196,11 +182,8 @@ def _node_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _open_loop(result: ScenarioResult) -> dict[str, Any]:
-    """The fields of an open loop; in a closed one all are None, without changes.
-
-    ``uncorrected`` holds the latencies from each request's actual start (the others count from when it was due),
-    ``not_started`` how many were due and never began.
-    """
+    """Serialize the open-loop fields. ``uncorrected`` latencies count from the actual send time, not the scheduled
+    one."""
     outcome = result.outcome
     uncorrected = to_json(outcome.uncorrected)
     if uncorrected is not None:
@@ -217,10 +200,7 @@ def _open_loop(result: ScenarioResult) -> dict[str, Any]:
 
 
 def _opening(result: ScenarioResult) -> dict[str, Any] | None:
-    """The first seconds, separately; None if the run was too short for that.
-
-    ``left_out``: it was a warm-up and counts for none of the other figures. ``matters``: see `opening_matters`.
-    """
+    """Serialize the run's first seconds; None if the run was too short. ``left_out`` marks a warm-up."""
     first = result.outcome.opening
     if first is None:
         return None
@@ -235,12 +215,7 @@ def _opening_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _repeats(result: ScenarioResult) -> dict[str, Any]:
-    """``repeats`` (a list, the figures of each run) and ``repeated`` (the spread of each figure), both empty for a
-    scenario that ran once; ``comparison`` with the kept run, or None.
-
-    Latencies are in µs; ``stdev`` and ``ci95_…`` are None with one whole run. Runs that were stopped early are in
-    ``repeats`` but don't count for the spread.
-    """
+    """Serialize the repeats, their spread (without stopped runs) and the comparison with the previous run."""
     comparison = None
     if result.comparison is not None:
         comparison = to_json(result.comparison)
@@ -270,8 +245,7 @@ def _comparison_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _generator(use: GeneratorUse | None) -> dict[str, Any] | None:
-    """Each gauge's mean and maximum over the run, None for a gauge that was not known; CPU in cores but ``machine_cpu``
-    as a share of all; lags in ms. ``worker_cpu`` by worker, ``node_cpu`` by node."""
+    """Serialize the generator's gauges: CPU in cores (``machine_cpu`` as a share of all cores), lags in ms."""
     if use is None:
         return None
     document = to_json(use, 4)
@@ -283,8 +257,6 @@ def _generator_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _watch(use: WatchUse | None) -> dict[str, Any] | None:
-    """The intervals in force in ms, how many health polls, probe writes and scrapes of metrics the run added, and for
-    how many seconds of it the watch was alert; None if the cluster was not watched."""
     if use is None:
         return None
     probe_s = use.pace.probe_s
@@ -310,14 +282,13 @@ def _watch_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def result_from(document: Mapping[str, Any]) -> ScenarioResult:
-    """What `scenario_document` wrote, with the histograms of ``_summary.json`` where there are any; raises one of
-    `formats.DAMAGE` for anything else."""
+    """Parse a document of `scenario_document`. Raises one of `formats.INVALID_DOCUMENT_ERRORS`."""
     result = from_json(result_fields(document), ScenarioResult)
     return result if "outages" in document else replace(result, outages=outages_by_elections(result.elections))
 
 
 def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields of that result, their types not yet checked; raises one of `formats.DAMAGE` too."""
+    """Invert `scenario_document`, without checking types."""
     if document["failures"] > document["requests"]:
         raise ValueError("more failures than requests")
     histograms = document.get("histograms", {})
@@ -380,6 +351,5 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 def _fields(
     document: Mapping[str, Any], name: str, change: Callable[[Mapping[str, Any]], dict[str, Any]]
 ) -> dict[str, Any] | None:
-    """The fields of a part of the document; None where there is no such part."""
     part = document.get(name)
     return None if part is None else change(part)

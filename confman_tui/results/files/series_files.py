@@ -1,4 +1,4 @@
-"""A series as files: ``_users.json`` (``_payload``, ``-sweep``), the CSV of its steps, and the way back."""
+"""Writes and reads the JSON and CSV files of a series, sweep or capacity search."""
 
 from __future__ import annotations
 
@@ -20,7 +20,6 @@ from confman_tui.results.tables.series_table import verdict_of
 from confman_tui.settings import Settings
 
 ENDINGS = ("_users.json", "_payload.json", "_rate.json", "_capacity.json", "-sweep.json")
-"""Of the JSON file of each kind of series."""
 _COLUMNS = (
     *("series", "value", "scenario", "start", "users", "payload_bytes", "entries_before", "runs", "seconds"),
     *("requests", "failures", "rps", "rps_ci95_low", "rps_ci95_high", "p50_us", "p95_us", "p99_us"),
@@ -30,11 +29,7 @@ _COLUMNS = (
 
 
 def series_document(series: Series) -> dict[str, Any]:
-    """A series as it stands in ``--json`` and at the top of its file.
-
-    ``points`` holds a scenario's document for each run scenario of each step; figures of repeated runs are in their
-    ``repeats`` and ``repeated``. ``slopes`` is empty but for entries, ``knee`` None for them.
-    """
+    """Serialize a series for ``--json`` and its file. Sweeps have ``slopes`` instead of a ``knee``."""
     return {
         "series": str(series.kind),
         "scenarios": list(series.scenarios),
@@ -97,15 +92,8 @@ def _slopes(series: Series) -> dict[str, Any]:
 def save_series(
     series: Series, settings: Settings, cluster: Mapping[str, Any], directory: Path | None = None
 ) -> Series:
-    """Write ``{tier}-{scenario}_users.csv`` and ``.json`` (``_payload``; of a sweep ``{tier}-sweep.csv``, ``.json``),
-    into ``--output-dir`` where no other folder is named.
-
-    Returns:
-        The series with these files added to its own.
-
-    Raises:
-        ResultsError: one can't be written. Earlier results stay whole.
-    """
+    """Write the CSV and JSON (by default to ``--output-dir``) and add them to the series' files. Raises
+    ResultsError."""
     stem = "sweep" if series.kind is SeriesKind.ENTRIES else f"{series.scenarios[0]}_{series.kind}"
     directory = directory or settings.output_dir
     table, whole = (directory / f"{series.tier}-{stem}.{kind}" for kind in ("csv", "json"))
@@ -121,11 +109,7 @@ def save_series(
 
 
 def read_series(path: Path) -> Series:
-    """A series as `save_series` wrote it, without histograms.
-
-    Raises:
-        ResultsError: the file can't be read or is no such series; names the file.
-    """
+    """Read a file of `save_series`, without histograms. Raises ResultsError."""
     try:
         document = read_json(path, "series")
         points = [
@@ -138,7 +122,7 @@ def read_series(path: Path) -> Series:
 
 
 def _csv_rows(series: Series) -> list[dict[str, Any]]:
-    """A row per scenario and step; of repeated runs medians, and sums of requests and failures."""
+    """Return a row per scenario and step. Repeats give medians, but sums of requests and failures."""
     knee = knee_of(series)
     first = next((runs_of(result)[0].started for point in series.points for result in point.results), None)
     rows = []
@@ -170,7 +154,6 @@ def _csv_rows(series: Series) -> list[dict[str, Any]]:
 
 
 def _verdict_cells(result: ScenarioResult) -> tuple[int | None, ...]:
-    """The verification's result and the number of nodes that were read; empty if no write was read back."""
     v = result.verification
     if v is None:
         return (None,) * 6

@@ -28,15 +28,8 @@ def json_document(
     problems: Sequence[str] = (),
     series: Sequence[Mapping[str, Any]] = (),
 ) -> dict[str, Any]:
-    """The complete document of ``--json``.
-
-    Args:
-        cluster: ``nodes``, ``leader`` and ``term``, as at the end.
-        tier: None when the results are of several tiers; each scenario names its own too.
-        results: In the order to show.
-        problems: What could not be read, a sentence each; the key is left out when there is none.
-        series: Documents of series (`confman_tui.results.files.series_files`); the key is left out when there is none.
-    """
+    """Build the ``--json`` document. ``tier`` is None for mixed tiers; empty ``problems`` and ``series`` are
+    omitted."""
     document: dict[str, Any] = {
         "version": __version__,
         "cluster": cluster_document(cluster),
@@ -54,11 +47,7 @@ def json_document(
 
 
 def _summary_document(result: ScenarioResult, settings: Settings, cluster: Mapping[str, Any]) -> dict[str, Any]:
-    """The complete ``_summary.json``: the scenario, and how it was measured.
-
-    It never contains the API key or the password: the settings leave them out, and in all other texts they are
-    replaced.
-    """
+    """Build ``_summary.json``: the result and its environment, with the API key and password redacted."""
     outcome = result.outcome
     histograms = {"all": outcome.histogram, "reads": outcome.read_histogram, "writes": outcome.write_histogram}
     histograms |= {str(kind): part.histogram for kind, part in outcome.operations.items()}
@@ -69,8 +58,7 @@ def _summary_document(result: ScenarioResult, settings: Settings, cluster: Mappi
 
 
 def _hidden(hide: Callable[[str], str], value: Any) -> Any:
-    """The same value with secrets replaced in all texts. Texts of errors are names in their object, too; the document's
-    own names stay, even if a secret is a part of one."""
+    """Replace secrets in all strings, including error texts used as keys, but not in field names."""
     if isinstance(value, str):
         return hide(value)
     if isinstance(value, Mapping):
@@ -86,17 +74,9 @@ def _hidden(hide: Callable[[str], str], value: Any) -> Any:
 def save_result(
     result: ScenarioResult, settings: Settings, cluster: Mapping[str, Any], directory: Path | None = None
 ) -> ScenarioResult:
-    """Write the files about a whole scenario, into ``--output-dir`` where no other folder is named.
+    """Write the summary and CSVs (by default to ``--output-dir``) and add them to the result's files.
 
-    These are ``_elections.csv``, ``_returns.csv`` (if a node was given back), ``_verification.csv`` (if writes were
-    read back), ``_lost.csv`` (if the cluster broke its promise about one), ``_reads.csv`` (if reads were checked) and
-    ``_summary.json``.
-
-    Returns:
-        The result with these files added to its own.
-
-    Raises:
-        ResultsError: one can't be written. Earlier results stay whole.
+    Raises ResultsError, leaving earlier files intact.
     """
     directory = directory or settings.output_dir
     elections = write_elections(directory, result.tier, result.name, result.elections)
@@ -112,11 +92,7 @@ def save_result(
 
 
 def read_summary(path: Path) -> tuple[ScenarioResult, dict[str, Any]]:
-    """A result as `save_result` wrote it, and the whole document that it was in.
-
-    Raises:
-        ResultsError: the file can't be read or is not such a summary; names the file.
-    """
+    """Return the result and the whole document of a ``_summary.json``. Raises ResultsError."""
     try:
         document = read_json(path, "summary")
         return result_from(document), document

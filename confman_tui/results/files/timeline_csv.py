@@ -1,4 +1,4 @@
-"""``{tier}-{scenario}_timeline.csv``: one row per second with the load's figures and the cluster's state."""
+"""Writes ``{tier}-{scenario}_timeline.csv``: one row per second with load metrics and the cluster's state."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _GENERATOR = (
     *("engine_wait", "machine_cpu", "program_cpu", "worker_cpu_max", "worker_wait_max"),
     *("conductor_lag_ms", "screen_lag_ms"),
 )
-"""Empty where a figure is not known, as the screen's lag without a screen."""
+"""Empty where unknown, such as the TUI's lag in a headless run."""
 
 
 _NODE_METRICS = (
@@ -40,8 +40,8 @@ _NODE_METRICS = (
     *("to_candidate", "to_leader", "to_follower", "pre_votes", "log_cut_bytes"),
     *("heartbeat_p99_ms", "flush_p99_ms"),
 )
-"""Of each node, in the second after it was asked for its metrics: every 5 s in calm. ``…_ms`` is the mean since it was
-asked before, ``…_max_ms`` an upper bound of the longest, or else ``…_p99_ms`` the node's own p99."""
+"""Per node, in the second after a scrape (normally every 5 s). ``…_ms`` is the mean since the previous scrape,
+``…_max_ms`` an upper bound of the maximum, ``…_p99_ms`` the node's own p99."""
 
 
 def _columns(nodes: Sequence[str]) -> list[str]:
@@ -52,27 +52,19 @@ def _columns(nodes: Sequence[str]) -> list[str]:
 
 
 class TimelineWriter:
-    """Appends rows to ``<name>.part`` and flushes each at once; `close` renames the file.
+    """Appends flushed rows to ``<name>.part``, which `close` renames.
 
-    A run must not fail because its timeline can't be written: after the first error, further rows are dropped, and
-    `trouble` has the reason.
+    A write error must not fail the run: later rows are dropped, and `trouble` has the reason.
     """
 
     def __init__(self, path: Path, nodes: Sequence[str]) -> None:
-        """Begin the file.
-
-        Args:
-            path: The final name.
-            nodes: Base URLs of the nodes; each has a column for its state and one for the requests sent to it.
-        """
         self.path = path
         self.trouble = ""
-        """Why the timeline is not complete; empty while all is well."""
+        """The write error; empty if there was none."""
         self._partial = path.with_name(path.name + ".part")
         self._nodes = tuple(nodes)
         self._columns = _columns(nodes)
         self._first: float | None = None
-        """When the first row began."""
         self._stream: io.TextIOBase | None = None
         try:
             self._stream = self._partial.open("w", encoding="utf-8", newline="")
@@ -89,16 +81,7 @@ class TimelineWriter:
         generator: GeneratorSample | None = None,
         metrics: Mapping[str, NodeActivity] | None = None,
     ) -> None:
-        """Append one second.
-
-        Args:
-            sample: The load's figures.
-            view: The cluster as last seen within that second.
-            marks: Faults and elections of that second (`fault_mark`, `window_mark`, `election_mark`).
-            without_writes: Whether the second overlaps a period without acknowledged writes.
-            generator: What this program and its machine used in it.
-            metrics: Per node, what its own metrics reported since the row before; they count from the last scrape on.
-        """
+        """Append one second. ``marks`` come from the ``…_mark`` functions; ``metrics`` are new scrapes by node."""
         self._first = self._first or sample.start
         cells: dict[str, object] = {
             "time": iso(sample.start, first=self._first),
@@ -157,8 +140,7 @@ class TimelineWriter:
             self._partial.unlink()
 
     def close(self) -> Path | None:
-        """Give the file its final name and return it; None when it could not be written (see `trouble`) or was closed
-        before."""
+        """Rename the file and return its path; None after a write error or if already closed."""
         stream = self._stream
         if stream is None:
             return None
@@ -178,7 +160,6 @@ class TimelineWriter:
 
 
 def _node_figures(activity: NodeActivity) -> dict[str, object]:
-    """The cells of one node; the keys are `_NODE_METRICS`."""
     cells: dict[str, object] = {
         "to_candidate": activity.to_candidate,
         "to_leader": activity.to_leader,
@@ -207,35 +188,29 @@ def _open_loop(sample: SecondSample) -> dict[str, object]:
 
 
 def rate_mark(rate: float) -> str:
-    """An open loop's new rate: ``rate 550/s``."""
     return f"rate {rate:g}/s"
 
 
 def _figure(name: str, value: float | None) -> str | None:
-    """A gauge as it stands in a cell: lags in ms with two digits, CPU in cores with three."""
     return None if value is None else f"{value:.2f}" if name.endswith("_ms") else f"{value:.3f}"
 
 
 def bound_mark(bound: GeneratorBound) -> str:
-    """The generator has been the limit for 3 s: ``generator-bound: the load's thread used 97 % of a core``."""
     return f"generator-bound: {bound.reason}"
 
 
 def fault_mark(fault: Fault) -> str:
-    """A fault in the column of marks: ``kill 127.0.0.1:6100 (drill)``."""
     peer = fault.peer and short_node(fault.peer)
     return f"{done_words(fault.kind, short_node(fault.node), fault.amount, peer)} ({fault.by})"
 
 
 def window_mark(window: WriteWindow) -> str:
-    """The end of a stretch without writes: ``1.62 s without writes (± 0.10 s)``."""
     length = window.seconds
     text = "still without writes" if length is None else f"{length:.2f} s without writes"
     return f"{text} (± {window.uncertainty_s:.2f} s{', from the last good poll' * window.from_poll})"
 
 
 def election_mark(election: Election) -> str:
-    """A new leader: ``leader 127.0.0.1:6200, term 7``; one that was lost for a while: ``leader … again, term 7``."""
     again = " again" if election.stalled else ""
     term = "" if election.term_after is None else f", term {election.term_after}"
     return f"leader {short_node(election.new_leader)}{again}{term}"

@@ -1,4 +1,4 @@
-"""``_timeline.csv`` read back: the load's figures and the cluster's state by the second."""
+"""Reads ``_timeline.csv``: load metrics and the cluster's state for each second."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from confman_tui.results.formatting import from_iso, one_line
 from confman_tui.results.seconds_bucket import LONG_S, SecondsBucket
 
 MOST_ROWS = 200_000
-"""Most rows, more than two days; further ones are left out."""
+"""More than two days; later rows are left out."""
 _LARGEST = 512 * 1024 * 1024
 _MOST = 10**15
 _NEEDED = ("time", "ok", "p99_us")
@@ -27,7 +27,6 @@ _COLUMNS = (
 )
 _STATE = "state "
 _LONGEST_SECOND = 3600.0
-"""A row that lasts longer than this can't be this program's."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -40,12 +39,11 @@ class TimelineRow(SecondsBucket):
     """Base URL; None when none was known."""
     term: int | None
     without_writes: bool
-    """Whether it overlaps a period without acknowledged writes."""
     marks: tuple[str, ...]
     """Faults, elections and the like, in words."""
     warmup: bool
     rate: float | None
-    """Requests per second asked for; None in a closed loop."""
+    """The target rate in requests per second; None in a closed loop."""
     states: Mapping[str, NodeState]
     """By the node's name (``127.0.0.1:6100``)."""
 
@@ -58,7 +56,6 @@ class TimelineRow(SecondsBucket):
         return self.ok - self.writes_ok
 
     def lasting(self, seconds: float) -> TimelineRow:
-        """Return the row with another length."""
         return replace(self, end=self.start + seconds, seconds=seconds, stood_still=seconds > LONG_S)
 
 
@@ -83,20 +80,12 @@ class Timeline:
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """The names of the nodes, in the file's order."""
         return tuple(dict.fromkeys(node for row in self.rows for node in row.states))
 
 
 def read_timeline(path: Path, end: float | None = None) -> Timeline:
-    """The seconds of a run, as `timeline_csv.TimelineWriter` wrote them; for a killed run, up to that moment.
-
-    Args:
-        path: the file.
-        end: when the run ended, in seconds since the epoch: the end of the last row. None: it counts as a whole second.
-
-    Raises:
-        ResultsError: the file can't be read, or is not a timeline.
-    """
+    """Read a timeline file. ``end`` (epoch seconds) ends the last row, which otherwise lasts 1 s. Raises
+    ResultsError."""
     try:
         if path.stat().st_size > _LARGEST:
             raise ResultsError(f"{path} is larger than any timeline of confman-tui")
@@ -135,7 +124,6 @@ def _with_lengths(rows: list[TimelineRow], end: float | None) -> tuple[TimelineR
 
 
 def _row(cells: Row) -> TimelineRow:
-    """Parse a row; raises one of `formats.DAMAGE` if this program can't have written it."""
     if None in cells.values():
         raise ValueError("a line that was cut off")
 

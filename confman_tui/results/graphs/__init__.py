@@ -1,1 +1,1 @@
-"""Graphs of results: what they show, for the terminal's and the page's renderer."""
+"""Renderer-independent graphs of results, for the terminal and for HTML reports."""

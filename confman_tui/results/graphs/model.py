@@ -21,7 +21,7 @@ class Unit(StrEnum):
     PER_CENT = "%"
     MILLISECONDS = "ms"
     SECONDS = "s"
-    """From a run's beginning; graphs over time are zoomed together."""
+    """Since the run's start; graphs with this unit are zoomed together."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,24 +33,24 @@ class Axis:
     log: bool = False
     unit: Unit = Unit.NUMBER
     named: tuple[tuple[float, str], ...] = ()
-    """(value, text) of its ticks; empty: round values."""
+    """(value, label) pairs; if empty, round values are chosen."""
 
     @classmethod
     def up_to(cls, highest: float, ticks: int = 4, unit: Unit = Unit.NUMBER) -> Axis:
-        """A linear axis from 0 to a round value that is not below ``highest``."""
+        """Return a linear axis from 0 to a round value of at least ``highest``."""
         highest = highest if highest > 0 and math.isfinite(highest) else 1.0
         step = nice_step(highest, ticks)
         return cls(0.0, math.ceil(highest / step - 1e-9) * step, unit=unit)
 
     @classmethod
     def around(cls, values: Sequence[float]) -> Axis:
-        """A logarithmic axis in ms with round ends, at least a decade long, around all values above 0."""
+        """Return a logarithmic ms axis with round ends, at least a decade long, that covers all positive values."""
         held = [value for value in values if value > 0 and math.isfinite(value)] or [1.0]
         low, high = log_floor(min(held) * 0.98), log_ceil(max(held))
         return cls(low, high if high / low >= 10 else log_ceil(low * 10), log=True, unit=Unit.MILLISECONDS)
 
     def share(self, value: float) -> float:
-        """The relative position of a value: 0 at ``low``, 1 at ``high``."""
+        """Return a value's relative position: 0 at ``low``, 1 at ``high``."""
         if self.log:
             place = math.log(max(value, self.low) / self.low) / math.log(self.high / self.low)
         else:
@@ -58,8 +58,8 @@ class Axis:
         return min(max(place, 0.0), 1.0)
 
     def ticks(self, most: int, *, across: bool = False) -> list[tuple[float, str]]:
-        """(value, text) of at most ``most`` + 1 ticks; named ones are all given. ``across``: of an x axis, where there
-        is room for a unit."""
+        """Return (value, label) of the fixed ticks, or of up to ``max_ticks`` + 1 round ones; horizontal labels get a
+        unit."""
         if self.named:
             return list(self.named)
         label = milliseconds_label if self.unit is Unit.MILLISECONDS else rate_label
@@ -78,9 +78,9 @@ class Line:
     """The points of one series."""
 
     role: str
-    """What it shows, which decides its colour: ``writes``, ``p99``, ``run-1``."""
+    """The key of the line's colour, such as ``writes``, ``p99`` or ``run-1``."""
     name: str
-    """In the legend; empty: not there."""
+    """The legend entry; empty for none."""
     points: Sequence[Point | None]
     """In order of x; None: a gap."""
     kind: Literal["line", "area", "dots", "ranges", "bars"] = "line"
@@ -93,7 +93,7 @@ class Line:
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """A vertical line with a text; ``end``: a stretch from there on."""
+    """A labelled vertical line or, with ``end``, a shaded range."""
 
     x: float
     text: str
@@ -105,11 +105,11 @@ class Mark:
 
 @dataclass(frozen=True, slots=True)
 class Graph:
-    """A graph with its words."""
+    """A graph with its title and caption."""
 
     title: str
     about: str
-    """Sentences about the units and the meaning of a point."""
+    """The caption, which explains the units and what a point means."""
     x: Axis
     y: Axis
     lines: tuple[Line, ...]
@@ -123,5 +123,4 @@ class Graph:
 
     @property
     def legend(self) -> tuple[tuple[str, str], ...]:
-        """(role, word) of each series with a name."""
         return tuple((line.role, line.name) for line in self.lines if line.name)

@@ -12,7 +12,7 @@ from confman_tui.results.model import ScenarioResult, Series
 
 
 def capacity_graphs(series: Series, found: Capacity) -> list[Graph]:
-    """A point for each rate, at the median of its trials; no graphs before the first trial."""
+    """Return graphs with one point per rate, the median of its trials; none before the first trial."""
     by_rate = defaultdict[int, list[ScenarioResult]](list)
     for point, trial in zip(series.points, found.trials, strict=False):
         if trial.outcome is not TrialOutcome.VOID:

@@ -18,8 +18,7 @@ _GRAPHED_IF_REPEATED = ("rps", "p99_us", "reads_p99_us", "writes_p99_us")
 
 
 def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
-    """Return graphs of the main metrics and of latency. Drills have no latency graph: it counts only successful
-    requests, so it would hide the downtime."""
+    """Return graphs of the main metrics and, except for drills (where it would hide downtime), of latency."""
     sides = [("before", "old", comparison.old), ("after", "new", comparison.new)]
     sides = [(role, one_line(f"{word}: {side.label}" if side.label else word, 40), side) for role, word, side in sides]
     is_drill = comparison.old.counted == "round"

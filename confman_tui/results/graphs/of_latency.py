@@ -13,14 +13,11 @@ from confman_tui.results.latencies import Latencies
 
 PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p99.9": 99.9, "p99.99": 99.99, "p99.999": 99.999}
 _FINEST = 1 / 500
-"""Points of a curve that are closer than this share of the graph are one."""
+"""As a share of the graph's size; closer points of a curve are merged."""
 
 
 def percentile_graph(runs: Sequence[Latencies]) -> Graph | None:
-    """Latency at each percentile, the axis stretched towards 100 % (as HdrHistogram's plots); None without any request.
-
-    A line ends where there are too few requests to say more: at one minus one over their number.
-    """
+    """Plot latency by percentile as HdrHistogram does, up to 1 - 1/n for n requests; None without requests."""
     runs = [run for run in runs if run.slots]
     if not runs:
         return None
@@ -42,7 +39,7 @@ def percentile_graph(runs: Sequence[Latencies]) -> Graph | None:
 
 
 def _curve(run: Latencies, x: Axis, y: Axis) -> list[Point]:
-    """A step per slot: its latency applies from the share below it to its own."""
+    """Return a step curve with one step per histogram bucket."""
     points: list[Point] = []
     last = (-1.0, -1.0)
     start, total = 0, run.total
@@ -58,8 +55,7 @@ def _curve(run: Latencies, x: Axis, y: Axis) -> list[Point]:
 
 
 def histogram_graph(runs: Sequence[Latencies], bins: int = 60) -> Graph | None:
-    """The share of requests in each range of latency, ranges of equal ratio; None without any request. The percentiles
-    of a single run are marked."""
+    """Plot the share of requests in logarithmic bins, marking a single run's percentiles; None without requests."""
     runs = [run for run in runs if run.slots]
     if not runs:
         return None

@@ -8,7 +8,7 @@ from confman_tui.results.model import DrillRound
 
 
 def round_graphs(rounds: Sequence[DrillRound]) -> list[Graph]:
-    """Acknowledged writes per tenth of a second around each fault, over the period that all rounds cover."""
+    """Plot acknowledged writes per 0.1 s around each fault, over the period that all rounds cover."""
     rounds = [one for one in rounds if one.ok_per_tenth]
     start = min(max((one.ok_per_tenth[0][0] for one in rounds), default=0.0), 0.0)
     end = max(min((one.ok_per_tenth[-1][0] for one in rounds), default=0.0) + 0.1, 1.0)

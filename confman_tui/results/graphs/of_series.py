@@ -13,12 +13,11 @@ from confman_tui.results.statistics.series_shape import knee_of, slope_of
 from confman_tui.results.tables.series_table import slope_words, value_words
 
 _EDGE = 0.04
-"""Share of the axis that is free on either side."""
+"""The share of the axis that is left free at each end."""
 _LATENCIES = (("p50", "p50_us"), ("p99", "p99_us"), ("max", "max_us"))
 
 
 def series_graphs(series: Series) -> list[Graph]:
-    """Throughput and latency of a series over users or payloads; of a sweep, each scenario's latencies."""
     if not series.points:
         return []
     if series.capacity is not None:
@@ -43,7 +42,6 @@ def series_graphs(series: Series) -> list[Graph]:
 
 
 def _cost(series: Series, name: str) -> Graph | None:
-    """p50 and p99 against the entries, with the straight line of least squares through the p50."""
     lines = _lines(series, name, _LATENCIES[:2])
     if not lines:
         return None
@@ -57,14 +55,14 @@ def _cost(series: Series, name: str) -> Graph | None:
 
 
 def value_label(kind: SeriesKind, value: int) -> str:
-    """A step's value on an axis: ``50``, ``10k``, ``100KB``."""
+    """Return a step's axis label, such as ``50``, ``10k`` or ``100KB``."""
     if kind is SeriesKind.PAYLOAD:
         return value_words(kind, value).replace(" ", "")
     return f"{value / 1000:.1f}".removesuffix(".0") + "k" if value >= 1000 else str(value)
 
 
 def _steps(series: Series, name: str) -> list[tuple[int, ScenarioResult]]:
-    """(place on the axis, result) of each step; in a sweep, the place is the actual number of entries."""
+    """Return (x, result) of each step; in a sweep, x is the actual number of keys."""
     return [
         (result.entries_before if series.kind is SeriesKind.ENTRIES else point.value, result)
         for point in series.points
@@ -74,7 +72,6 @@ def _steps(series: Series, name: str) -> list[tuple[int, ScenarioResult]]:
 
 
 def _x(series: Series) -> Axis:
-    """Linear, or logarithmic for sizes."""
     values = [point.value for point in series.points]
     ticks = tuple((float(value), value_label(series.kind, value)) for value in values)
     low, high = float(min(values)), float(max(values))
@@ -85,7 +82,7 @@ def _x(series: Series) -> Axis:
 
 
 def _highest(lines: Sequence[Line]) -> float:
-    """The top of the graph. Confidence intervals of few runs may reach many times as high, and are cut off."""
+    """Return the top of the graph, cutting off the very wide confidence intervals of few runs."""
     line, ranges = (
         max((point[1] for one in lines if one.kind == kind for point in one.points if point), default=0.0)
         for kind in ("line", "ranges")
@@ -94,7 +91,7 @@ def _highest(lines: Sequence[Line]) -> float:
 
 
 def _lines(series: Series, name: str, measures: Sequence[tuple[str, str]]) -> tuple[Line, ...]:
-    """Each measure's medians, and the confidence intervals of repeated steps."""
+    """Return each metric's medians, and the confidence intervals of repeated steps."""
     found: list[Line] = []
     for role, measure in measures:
         points: list[Point] = []

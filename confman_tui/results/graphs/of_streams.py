@@ -13,18 +13,18 @@ from confman_tui.results.graphs.over_time import points_of
 
 @dataclass(frozen=True, slots=True)
 class StreamView:
-    """One of the two graphs."""
+    """Defines the graph of watch events or of lease renewals."""
 
     title: str
     about: str
     latencies: Callable[[StreamSample], Mapping[str, float]]
     status: Callable[[StreamSample], str]
-    """The state in a few words; empty if the sample has nothing for this graph."""
+    """Returns a short status text; empty if the sample has nothing for this graph."""
 
     def lines(
         self, samples: Sequence[StreamSample], origin: float, name: Callable[[str], str], roles: Sequence[str]
     ) -> list[Line]:
-        """A line per member in milliseconds, with a gap where it delivered nothing. ``roles`` give the colours."""
+        """Return a latency line (ms) per member, with gaps where it delivered nothing. ``roles`` give the colours."""
 
         def line(node: str, role: str) -> Line:
             return Line(role, name(node), points_of(samples, origin, lambda one: self.latencies(one).get(node)))

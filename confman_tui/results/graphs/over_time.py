@@ -1,4 +1,4 @@
-"""The lines of a run's seconds, for the screen and for reports."""
+"""Builds per-second latency and failure lines for the dashboard and reports."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from confman_tui.load.run_model import CAUSE_WORDS, Cause
 from confman_tui.results.graphs.model import Line, Point
 
 MOST_APART_S = 0.5
-"""Between seconds further apart than this, nothing is known, and the line has a gap."""
+"""A line is interrupted between samples that are further apart."""
 
 
 class Seconds(Protocol):
@@ -21,11 +21,11 @@ class Seconds(Protocol):
 
     @property
     def end(self) -> float:
-        """Likewise."""
+        """In seconds since the epoch."""
 
     @property
     def stood_still(self) -> bool:
-        """Whether it covers a stall of the generator, and is longer than the others for that."""
+        """Whether the sample covers a generator stall, and is therefore longer than the others."""
 
 
 _S = TypeVar("_S", bound=Seconds)
@@ -34,11 +34,11 @@ _S = TypeVar("_S", bound=Seconds)
 def points_of(
     seconds: Sequence[_S], origin: float, value: Callable[[_S], float | None], *, edges: bool = False
 ) -> list[Point | None]:
-    """A point in the middle of each second, in seconds from ``origin``; with ``edges`` a stretch fills its first and
-    last second, and falls to zero and rises from it at the edge of a second.
+    """Return a point in the middle of each sample, in seconds from ``origin``, with gaps at missing values and between
+    scenarios.
 
-    Nothing is drawn where there are no figures, or between two scenarios. A stall is a level stretch of its own: a ramp
-    over it would show figures that nobody measured.
+    With ``edges``, segments extend to their samples' edges, and reach or leave zero there. A stall is a separate level
+    segment, since a ramp would show values that nobody measured.
     """
     points: list[Point | None] = []
     last: _S | None = None
@@ -60,8 +60,7 @@ def _apart(last: Seconds, one: Seconds) -> bool:
 
 
 def latency_lines(seconds: Sequence[Seconds], origin: float) -> list[Line]:
-    """The percentiles of each second in ms, and its slowest request as a dot. The greatest come last, so that no line
-    hides a peak."""
+    """Return lines of the percentiles and dots for the maximum, in ms; the highest come last, so peaks stay visible."""
 
     def line(name: str) -> Line:
         points = points_of(seconds, origin, lambda one: (us := getattr(one, f"{name}_us")) and us / 1000)
@@ -73,7 +72,7 @@ def latency_lines(seconds: Sequence[Seconds], origin: float) -> list[Line]:
 def failure_lines(
     seconds: Sequence[_S], origin: float, rates: Callable[[_S], Mapping[Cause, float]]
 ) -> dict[Cause, Line]:
-    """Failed requests per second as bars, stacked in the order of their causes; only causes that occurred."""
+    """Return failed requests per second as stacked bars, for each cause that occurred."""
     bars: dict[Cause, list[Point]] = {cause: [] for cause in Cause}
     for one in seconds:
         below, failed = 0.0, rates(one)

@@ -6,26 +6,26 @@ import math
 
 
 def nice_step(span: float, most: int) -> float:
-    """The smallest step of 1, 2 or 5 times a power of ten that cuts ``span`` into at most ``most`` parts."""
+    """Return the smallest 1, 2 or 5 times a power of ten that cuts ``span`` into at most ``max_ticks`` parts."""
     if span <= 0 or most < 1:
         return 1.0
     return log_ceil(span / most)
 
 
 def log_floor(value: float) -> float:
-    """The greatest 1, 2 or 5 times a power of ten that is not above ``value``."""
+    """Round down to 1, 2 or 5 times a power of ten."""
     power = 10.0 ** math.floor(math.log10(value) + 1e-12)
     return next((factor * power for factor in (5, 2) if value >= factor * power * (1 - 1e-9)), power)
 
 
 def log_ceil(value: float) -> float:
-    """The least 1, 2 or 5 times a power of ten that is not below ``value``."""
+    """Round up to 1, 2 or 5 times a power of ten."""
     power = 10.0 ** math.floor(math.log10(value) + 1e-12)
     return next((factor * power for factor in (1, 2, 5) if value <= factor * power * (1 + 1e-9)), 10 * power)
 
 
 def log_ticks(low: float, high: float, most: int) -> list[float]:
-    """Round values on a logarithmic axis: 1, 2 and 5 of each decade where there is room for them, else 1 only."""
+    """Return round ticks for a logarithmic axis: 1, 2 and 5 of each decade, or fewer if there is no room."""
     first, last = math.floor(math.log10(low)), math.ceil(math.log10(high))
     for factors in ((1, 2, 5), (1, 3), (1,)):
         ticks = [
@@ -42,10 +42,8 @@ def log_ticks(low: float, high: float, most: int) -> list[float]:
 
 
 def rate_label(value: float) -> str:
-    """A rate on an axis: ``250``, ``1.5k``, ``20k``."""
     return f"{value / 1000:g}k" if value >= 1000 else f"{value:g}"
 
 
 def milliseconds_label(value: float) -> str:
-    """A latency given in milliseconds, on an axis: ``0.5``, ``20``, ``1s``."""
     return f"{value / 1000:g}s" if value >= 1000 else f"{value:g}"

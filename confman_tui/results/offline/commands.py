@@ -38,7 +38,7 @@ _EXACT = (1 << 53) - 1
 
 
 def run_check(settings: Settings) -> tuple[str, int]:
-    """Returns the text for stdout and the exit code; raises UsageError."""
+    """Return the text for stdout and the exit code. Raises UsageError."""
     if len(settings.words) != 1:
         raise UsageError("check takes one saved run (an ID, latest or a directory) or one history file")
     word = settings.words[0]
@@ -83,7 +83,7 @@ def _parse(word: str) -> ParsedHistory:
 
 
 def export_history(settings: Settings) -> tuple[str, int]:
-    """Returns the text for stdout and the exit code; raises UsageError."""
+    """Return the text for stdout and the exit code. Raises UsageError."""
     if len(settings.words) != 1:
         raise UsageError("export takes one saved run: an ID, latest or a directory")
     run = RunStore(settings.output_dir).find(settings.words[0])
@@ -106,7 +106,7 @@ def export_history(settings: Settings) -> tuple[str, int]:
 
 
 def _as_registers(log: OperationLog) -> Iterator[Operation]:
-    """The registers, and each counter and written key as one more, with its final value as a read."""
+    """Yield register operations, treating each counter and written key as a register whose final value is a read."""
     yield from log.of(Kind.REGISTER_READ, Kind.REGISTER_WRITE)
     yield from log.of(Kind.CAS)
     for listing in log.of(Kind.LIST):

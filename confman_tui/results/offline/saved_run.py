@@ -19,7 +19,7 @@ from confman_tui.settings.tiers import REGISTER_NAMESPACE
 
 
 def check_saved(store: RunStore | None, run: StoredRun) -> dict[str, list[Finding]]:
-    """The findings by run id: of the run and, if it is in a store, of its repeats or the steps of its series."""
+    """Return the findings by run ID, for the run and, if it is in a store, its repeats or series steps."""
     family = () if store is None else store.steps(run) or store.together(run)
     return {one.id: _check_one(one) for one in family or (run,)}
 

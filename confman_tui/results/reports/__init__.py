@@ -1,1 +1,1 @@
-"""Reports on kept runs, for sharing: HTML with pictures, Markdown for a CI's summary, JUnit XML."""
+"""Shareable reports on saved runs: HTML with charts, Markdown for a CI summary, and JUnit XML."""

@@ -1,4 +1,4 @@
-"""Builds the content of a report from a kept run, the most important part first."""
+"""Builds the content of a report from a saved run, the most important part first."""
 
 from __future__ import annotations
 
@@ -40,7 +40,6 @@ from confman_tui.results.tables.series_table import noise_lines, steps_table, va
 
 
 def report_of(data: RunData) -> RunReport:
-    """Build the report of a run."""
     result, name = data.result, data.account.member_name
     elections = _elections(data)
     story = story_of(data.timeline, data.account, _outages(data), _happened(data))
@@ -80,7 +79,7 @@ def report_of(data: RunData) -> RunReport:
 
 
 def _findings(data: RunData) -> tuple[Finding, ...]:
-    """Earlier releases saved some evidence without the start of the run, from which its sentences count."""
+    """Return the findings, adding the run's start time to evidence that earlier releases saved without it."""
     found, result = findings_of(data.ended) if data.ended is not None else (), data.result
     if result is None or len(result.repeats) > 1:
         return found
@@ -127,7 +126,7 @@ def _elections(data: RunData) -> tuple[Election, ...]:
 
 
 def _thresholds(data: RunData) -> list[tuple[str, ThresholdResult]]:
-    """The run's thresholds, each with its step of a series."""
+    """Return (series step label, threshold) pairs; the label is empty outside a series."""
     if data.series is not None and data.series.capacity is None:
         kind = data.series.kind
         return [
@@ -147,7 +146,6 @@ def _breaches(verification: Verification) -> tuple[tuple[str, int], ...]:
 
 
 def _outages(data: RunData) -> tuple[Outage, ...]:
-    """The periods without writes, of all steps of a series."""
     if data.results:
         return tuple(one for result in data.results for one in result.outages)
     rows = data.timeline.rows

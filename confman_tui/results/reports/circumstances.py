@@ -1,4 +1,4 @@
-"""Describes how a run was measured and what limits its figures, in rows and sentences."""
+"""Describes for a report how a run was measured, with warnings and caveats about its results."""
 
 from __future__ import annotations
 
@@ -30,13 +30,12 @@ _CONFMAN = "Confman"
 
 
 def part_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
-    """A part of a document from a file; empty if it is missing or of another type."""
+    """Return a nested object of a document; empty if it is missing or of another type."""
     part = document.get(name)
     return part if isinstance(part, Mapping) else {}
 
 
 def nodes_of(data: RunData) -> list[str]:
-    """The cluster's nodes, as base URLs."""
     nodes = part_of(data.document, "cluster").get("nodes")
     held = [node for node in nodes if isinstance(node, str)] if isinstance(nodes, list | tuple) else []
     if not held and data.result is not None:
@@ -45,13 +44,12 @@ def nodes_of(data: RunData) -> list[str]:
 
 
 def _system(data: RunData) -> str:
-    """``etcd 3.5.16``. Runs that name no system are Confman's."""
+    """Return the system's name and version; Confman for runs that name none."""
     system = part_of(data.document, "cluster").get("system")
     return one_line(system, 40) if isinstance(system, str) and system else _CONFMAN
 
 
 def cluster_words(data: RunData) -> str:
-    """``Confman demo cluster of 3 nodes``, ``etcd 3.5.16 at 127.0.0.1:2379 and 2 more nodes``."""
     nodes = nodes_of(data)
     count = f"{len(nodes)} node{'s' * (len(nodes) != 1)}"
     if part_of(data.document, "settings").get("demo") is True:
@@ -63,7 +61,6 @@ def cluster_words(data: RunData) -> str:
 
 
 def how_measured(data: RunData) -> list[Table]:
-    """The run, its settings, the machine that made the load, and what it used."""
     result = data.result
     own = [run_table(result), generator_table(result.generator)] if result is not None else []
     return [*own[:1], _settings_table(data), _machine_table(data), *own[1:]]
@@ -121,7 +118,7 @@ def _machine_table(data: RunData) -> Table:
 
 
 def warnings_of(data: RunData) -> list[str]:
-    """Warnings: problems that make the figures much less reliable."""
+    """Return the problems that make the results much less reliable."""
     found = list(data.problems)
     if not data.complete:
         found.append("The run was cut off: these are the results saved until then.")
@@ -145,7 +142,6 @@ def warnings_of(data: RunData) -> list[str]:
 
 
 def limits_of(data: RunData) -> list[str]:
-    """Limits of the figures in sentences, without the warnings."""
     result = data.result
     found: list[str] = []
     nodes = nodes_of(data)

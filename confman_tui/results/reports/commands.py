@@ -1,4 +1,4 @@
-"""``confman-tui report``: a report on kept runs."""
+"""``confman-tui report``: writes a report on saved runs."""
 
 from __future__ import annotations
 
@@ -29,13 +29,7 @@ STDOUT = Path("-")
 
 
 def run_report(settings: Settings) -> tuple[str, int]:
-    """Returns the command's text for stdout and its exit code: the path of an HTML report, or the text of any other
-    that was not written to a file.
-
-    Raises:
-        UsageError: no run is named, or an id fits none or several.
-        ResultsError: the report can't be written.
-    """
+    """Return the text for stdout (the report, or its path if saved) and the exit code. Raises UsageError."""
     if not settings.words:
         raise UsageError(f"{PROGRAM} {REPORT} takes runs (an ID, `latest` or a directory each), or two labels as A..B")
     if len(settings.words) > _MOST_RUNS:

@@ -33,7 +33,6 @@ class ComparisonReport:
 
 
 def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ComparisonReport:
-    """Build the report. ``problems``: what could not be compared, one sentence each."""
     parts, shown = [], NO_TABLE
     for one in comparisons:
         differed = _what_differed(one)

@@ -1,7 +1,7 @@
-"""Draws graphs, and lanes of periods, as SVG.
+"""Draws graphs and swimlanes as SVG.
 
-Graphs over time share one axis, so that the page's script can zoom them together: it narrows the view of a nested
-picture of `WIDTH` units, and moves texts by the time in their ``data-t``.
+Time graphs share one axis, so that the page's script can zoom them together: it narrows the view box of a nested SVG of
+`WIDTH` units, and moves labels by the time in their ``data-t``.
 """
 
 from __future__ import annotations
@@ -24,13 +24,12 @@ LEFT, RIGHT, TOP, BOTTOM = 112, 36, 8, 24
 _LANE, _BETWEEN = 22, 5
 _FLAG_ROW, _FLAG_ROWS = 15, 6
 _LETTER = 6.6
-"""Width of a letter."""
 _MARK_WORDS = {"fault": "┆ fault", "election": "┆ election", "gap": "write downtime (shaded)"}
 
 
 @dataclass(frozen=True, slots=True)
 class Picture:
-    """A picture with its description and legend."""
+    """A rendered chart with its title, caption and legend."""
 
     title: str
     about: str
@@ -40,7 +39,7 @@ class Picture:
 
 
 def picture(graph: Graph, height: float = 180, flags: Sequence[tuple[float, str, str]] = ()) -> Picture:
-    """Draw a graph, and above it ``flags``: (moment, text, role)."""
+    """Draw a graph below its ``flags``, which are (time, text, role)."""
     texts, above = _flags(flags, graph.x, LEFT)
     lines = [part for line in graph.lines for part in _drawn(line, graph, height)]
     inside = [_mark(mark, graph.x, above + height) for mark in graph.marks]
@@ -69,7 +68,7 @@ def _frame(
     left: float = LEFT,
     texts: Sequence[Markup] = (),
 ) -> Markup:
-    """The complete picture: ``inside`` zooms, ``around`` does not, and ``texts`` are drawn over both."""
+    """Assemble the SVG: ``inside`` zooms, ``around`` does not, and ``texts`` are drawn over both."""
     over_time = x.unit is Unit.SECONDS
     plot = tag(
         "svg",
@@ -160,8 +159,7 @@ def lanes(
     marks: Sequence[Mark] = (),
     left: float = LEFT,
 ) -> Picture:
-    """Draw periods below one another, and above them ``flags``: (moment, text, role). ``legend``: words of their
-    kinds."""
+    """Draw swimlanes below their ``flags``, which are (time, text, role). ``legend`` labels the span kinds."""
     texts, above = _flags(flags, x, left)
     height = above + len(rows) * (_LANE + _BETWEEN)
     inside = [_mark(mark, x, height) for mark in marks]
@@ -188,8 +186,7 @@ def _block(span: Span, x: Axis, y: float) -> Markup:
 
 
 def _label(span: Span, next_s: float, x: Axis, left: float, y: float) -> Markup:
-    """The text inside a period, or that of a time without writes beside it: that must be readable however short it was.
-    Where there is no room it is hidden, and the script shows it after zooming in."""
+    """Draw a span's label inside it, or beside it for downtime, which may be short. Hidden until there is room."""
     beside = span.kind == "no-writes"
     start, end = (span.end_s, next_s) if beside else (span.start_s, span.end_s)
     fits = (x.share(end) - x.share(start)) * WIDTH >= len(span.label) * 7 + 8
@@ -199,8 +196,7 @@ def _label(span: Span, next_s: float, x: Axis, left: float, y: float) -> Markup:
 
 
 def _flags(flags: Sequence[tuple[float, str, str]], x: Axis, left: float) -> tuple[list[Markup], int]:
-    """The labels of faults, each in the first row where it covers no other, and the height of those rows. A label
-    without room is hidden until the page's script finds some after zooming in."""
+    """Return the fault labels, each in the first free row or else hidden until zoomed, and the rows' height."""
     ends = [-inf] * _FLAG_ROWS
     texts = []
     for at_s, words, role in sorted(flags):

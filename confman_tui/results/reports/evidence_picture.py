@@ -16,11 +16,9 @@ from confman_tui.results.tables.evidence import lane_name
 
 _TICKS = 5
 _LEAST_SHARE = 0.004
-"""Of the axis, for a bar that would be too short to see."""
 
 
 def evidence_picture(finding: Finding) -> Picture | None:
-    """None if the finding has no evidence."""
     evidence, title = finding.evidence, f"Evidence: {one_line(finding.check)}"
     about = " ".join(one_line(note, 600) for note in evidence.notes)
     if not evidence.bars:

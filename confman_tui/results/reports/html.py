@@ -1,7 +1,7 @@
-"""Renders a report as one self-contained HTML page with style, script and pictures.
+"""Renders a report as one self-contained HTML page.
 
-jinja2 and `svg.tag` escape all texts. In addition, the page's own policy allows only its one script to run, and nothing
-to be fetched (Content Security Policy, level 3: hashes of the inline style and script).
+jinja2 and `svg.tag` escape all texts. In addition, a Content Security Policy with hashes of the inline style and script
+allows nothing else to run or be fetched.
 """
 
 from __future__ import annotations
@@ -38,12 +38,12 @@ _FOLDER = "page"
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """A run's part of the page."""
+    """The charts and data of one run's section in the HTML page."""
 
     anchor: str
     report: RunReport
     time: tuple[Picture, ...]
-    """The pictures that zoom together."""
+    """The charts that zoom together."""
     data: Markup
     """The data that the script shows under the pointer, as JSON."""
     evidence: tuple[Picture, ...]
@@ -55,12 +55,7 @@ class Page:
 
 
 def html(reports: Sequence[RunReport], compared: ComparisonReport | None = None) -> str:
-    """Render the page.
-
-    Args:
-        reports: of each run, in the order to show.
-        compared: the comparisons, if there are several runs.
-    """
+    """Render the runs' reports and, if given, their comparison as one page."""
     pages = [_page(report, f"run-{number}") for number, report in enumerate(reports, 1)]
     style, script = _file("report.css"), _file("report.js")
     names = " and ".join(dict.fromkeys(report.name for report in reports)) or (compared and compared.title)
@@ -82,7 +77,6 @@ def html(reports: Sequence[RunReport], compared: ComparisonReport | None = None)
 
 
 def _policy(style: str, script: str) -> str:
-    """The page's policy: nothing from outside, and only this style and this script."""
     return (
         f"default-src 'none'; style-src 'sha256-{_digest(style)}'; script-src 'sha256-{_digest(script)}'; "
         "img-src data:; base-uri 'none'; form-action 'none'"
@@ -128,8 +122,7 @@ def _of_latencies(runs: Sequence[Latencies]) -> tuple[Picture, ...]:
 
 
 def _latencies(report: RunReport) -> list[Latencies]:
-    """Those of a run: of reads and writes if there were both, else of all requests; for an open loop also the
-    uncorrected ones."""
+    """Return read and write latencies if both exist, else all requests; an open loop adds the uncorrected ones."""
     if report.result is None:
         return []
     outcome = report.result.outcome
@@ -143,12 +136,12 @@ def _latencies(report: RunReport) -> list[Latencies]:
 
 
 def _json(value: Any) -> Markup:
-    """JSON for a script element, without any ``<`` that could end it."""
+    """Encode JSON for a script element, without any ``<`` that could end it."""
     return jinja2.utils.htmlsafe_json_dumps(value, separators=(",", ":"))
 
 
 def _hover_data(story: Story) -> dict[str, Any]:
-    """The script's data in columns, so that each name occurs only once."""
+    """Return the tooltip data in columns, so that each name occurs only once."""
     rows = story.rows
     leaders = list(dict.fromkeys(row.leader for row in rows if row.leader is not None))
     milliseconds = {

@@ -1,5 +1,4 @@
-"""A report as JUnit XML: a suite per run, with a case for each threshold, for each check and for a drill's
-limits."""
+"""Renders a report as JUnit XML: a suite per run, a test case per threshold, check and drill limit."""
 
 from __future__ import annotations
 
@@ -35,7 +34,7 @@ _DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
 
 
 def junit(runs: Sequence[RunData]) -> str:
-    """The whole document. Texts have no control characters, which XML 1.0 does not allow."""
+    """Render the document, without control characters, which XML 1.0 does not allow."""
     document = JUnitXml(_PROGRAM)
     # CI servers tell cases apart by class and name, and count one of two with the same names
     taken = set[tuple[str, str]]()
@@ -79,7 +78,6 @@ def _suite(run: RunData) -> TestSuite:
 
 
 def _parts(run: RunData) -> list[tuple[str, list[TestCase]]]:
-    """(name, cases) of each scenario in the run: the steps of a series are several."""
     if run.watched:
         case = TestCase("elections within their thresholds")
         seen = [one.finding for one in run.account.watched.health.seen]
@@ -109,8 +107,6 @@ def _parts(run: RunData) -> list[tuple[str, list[TestCase]]]:
 
 
 def _rounds(drill: DrillEnded) -> TestCase:
-    """The case of a drill's limits: fails if writes were impossible for longer than ``--max-unavailable``, or a node
-    did not come back."""
     case = TestCase("every round within its limits")
     broken = [_text(reason.text) for reason in drill.reasons if reason.code == EXIT_UNAVAILABLE]
     if broken:
@@ -119,7 +115,7 @@ def _rounds(drill: DrillEnded) -> TestCase:
 
 
 def _capacity(series: Series) -> TestCase:
-    """One case for a whole search, since some of its trials are meant to fail."""
+    """Return one case for a whole search, since some of its trials are meant to fail."""
     case, verdict = TestCase("capacity"), verdict_of(series)
     case.system_out = _text(series.capacity.sentence if series.capacity else "")
     return _failed(case, verdict.reasons[0]) if verdict.exit_code else case
@@ -131,7 +127,7 @@ def _cases(result: ScenarioResult) -> list[TestCase]:
 
 
 def _checks(ended: ScenarioResult | DrillEnded) -> list[TestCase]:
-    """A case for each finding, and for each other reason for which the run did not pass."""
+    """Return a case per finding and per other reason why the run did not pass."""
     findings, is_drill = findings_of(ended), isinstance(ended, DrillEnded)
     cases = [_finding(one) for one in findings if one.check != DURABILITY]
     only_reads = isinstance(ended, ScenarioResult) and ended.verification is None and not ended.outcome.writes_ok
@@ -171,7 +167,7 @@ def _threshold(threshold: ThresholdResult, duration_s: float) -> TestCase:
 
 
 def _durability(v: Verification | None, finding: Finding | None) -> TestCase:
-    """CI servers track this case by its released name and failure types."""
+    """Return the durability case, whose name and failure types must stay: CI servers track them."""
     case = TestCase(_VERIFICATION, time=round(v.seconds, 3) if v is not None else 0.0)
     if v is None or finding is None or not (finding.exit_code or v.judged):
         case.result = [Skipped("no writes were verified")]

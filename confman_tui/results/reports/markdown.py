@@ -1,5 +1,4 @@
-"""Renders a report as Markdown for a CI job's summary, especially GitHub's: short, without pictures, with all texts
-escaped."""
+"""Renders a report as short, escaped Markdown without charts, for a CI job summary such as GitHub's."""
 
 from __future__ import annotations
 
@@ -14,19 +13,13 @@ from confman_tui.results.tables.markdown import as_markdown, escaped
 from confman_tui.results.tables.model import Tone
 
 MOST_BYTES = 64 * 1024 - 512
-"""Most bytes of a report in UTF-8."""
 _ROWS = (60, 20, 8, 3)
-"""Most rows of each table, tried in turn until the report is short enough."""
+"""Rows per table, tried in turn until the report is short enough."""
 _GLYPHS: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "plain": ""}
 
 
 def markdown(reports: Sequence[RunReport], compared: ComparisonReport | None = None) -> str:
-    """Render the report within `MOST_BYTES`; long tables are cut after their first rows.
-
-    Args:
-        reports: of each run, in the order to show.
-        compared: the comparisons, if there are several runs.
-    """
+    """Render the runs' reports and their comparison within `MAX_BYTES`, cutting long tables."""
     text = ""
     for rows in _ROWS:
         parts = [_comparison(compared, rows)] if compared else []

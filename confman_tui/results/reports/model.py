@@ -1,7 +1,4 @@
-"""The content of a report on one run, as plain texts and figures for HTML and Markdown.
-
-Texts from nodes or files have no control characters here; each format escapes them in its own way.
-"""
+"""The content of a report on one run. Texts have no control characters; each format does its own escaping."""
 
 from __future__ import annotations
 
@@ -21,10 +18,9 @@ from confman_tui.results.verdict import CUT_OFF, Verdict, verdict_of
 
 @dataclass(frozen=True, slots=True)
 class RunData:
-    """The kept data of one run, as far as it could be read."""
+    """The saved data of one run, as far as it could be read."""
 
     id: str
-    """Id of the kept run; may be empty."""
     kind: str = "scenario"
     """``scenario``, ``step``, ``series``, ``drill`` or ``sweep``."""
     label: str = ""
@@ -35,7 +31,7 @@ class RunData:
     series: Series | None = None
     timeline: Timeline = field(default_factory=Timeline)
     account: Account = field(default_factory=Account)
-    """By its recorded events; empty if they can't be read."""
+    """Built from the recorded events; empty if they can't be read."""
     document: Mapping[str, Any] = field(default_factory=dict)
     """How it was measured: ``settings``, ``machine``, ``versions``, ``cluster``."""
     started: float | None = None
@@ -43,30 +39,29 @@ class RunData:
     problems: tuple[str, ...] = ()
     """A sentence for each file that could not be read."""
     watched: str = ""
-    """What a watch saw, in one line."""
+    """Only for a run of ``confman-tui watch``."""
     kept_verdict: Verdict = CUT_OFF
-    """That of a run without a result."""
+    """Used if the run has no result."""
 
     @property
     def ended(self) -> ScenarioResult | DrillEnded | Series | None:
-        """What the run is about; None if it was cut off."""
+        """The series, drill or scenario result; None if the run was aborted."""
         return self.series or self.drill or self.result
 
     @property
     def results(self) -> list[ScenarioResult]:
-        """Its own result, or those of a series' steps."""
+        """The run's own result, or those of a series' steps."""
         steps = [result for point in self.series.points for result in point.results] if self.series else []
         return [self.result] if self.result is not None else steps
 
     @property
     def verdict(self) -> Verdict:
-        """The verdict on it."""
         return self.kept_verdict if self.ended is None else verdict_of(self.ended)
 
 
 @dataclass(frozen=True, slots=True)
 class Fact:
-    """One of the figures at the top."""
+    """A key metric at the top of a report."""
 
     name: str
     value: str
@@ -88,10 +83,8 @@ class RunReport:
     """The state with the first reason."""
     tone: Tone
     headline: str
-    """The run in one line."""
     facts: tuple[Fact, ...]
     warnings: tuple[str, ...]
-    """Warnings about problems that make the figures less reliable, one sentence each."""
     findings: tuple[Finding, ...]
     thresholds: Table
     series: Series | None
@@ -103,6 +96,6 @@ class RunReport:
     """Steps, rounds and elections."""
     tables: Sequence[Table]
     small_tables: Sequence[Table]
-    """How it was measured."""
+    """Tables that describe how the run was measured."""
     limits: tuple[str, ...]
-    """Limits of the figures, in sentences."""
+    """Caveats about the results, one sentence each."""

@@ -1,4 +1,4 @@
-"""Reads the data of a report from a kept run's folder. An unreadable file only costs its own part."""
+"""Reads a report's data from a saved run's folder, skipping unreadable files."""
 
 from __future__ import annotations
 
@@ -23,8 +23,7 @@ _SERIES_FILES = tuple(ending[1:] for ending in ENDINGS)
 
 
 def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
-    """Read everything that is kept of the run. ``earlier``: those that it repeats, whose results are part of its own
-    (``--repeat``)."""
+    """Read a saved run, merging in the results of its ``earlier`` repeats (``--repeat``)."""
     manifest, opened = run.manifest, open_run(run)
     result, drill, series, timeline = opened.result, opened.drill, opened.series, opened.timeline()
     is_watch, figures = manifest.kind == "watch", manifest.figures
@@ -63,7 +62,7 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
 
 
 def _circumstances(run: StoredRun) -> dict[str, Any]:
-    """Settings, versions, machine and cluster from the summary or, without one, from the manifest."""
+    """Return settings, versions, machine and cluster from the summary, or else from the manifest."""
     known = _from_manifest(run.manifest)
     for kind in ("summary.json", *_SERIES_FILES):
         document = run.document(kind)

@@ -1,4 +1,4 @@
-"""The course of a run for the pictures: leaders, terms, nodes, periods without writes, and what else happened."""
+"""Prepares a run's data for the time charts: samples, leaders, terms, node states, downtime and incidents."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ from confman_tui.results.roles import Roles
 from confman_tui.results.track import Track, V
 
 _BEFORE_S = 1.0
-"""What happened this long before the first row is shown, since an outage may begin before the load."""
+"""Incidents this long before the first row are shown, since an outage may begin before the load."""
 MOST_ROWS_DRAWN = 900
-"""About the width of a picture in units; if there are more seconds, several are merged into a point."""
+"""About a chart's width in units; beyond it, several seconds are merged into a point."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,9 +33,7 @@ class Span:
     kind: str
     """The CSS class for what it shows: ``node-1``, ``state-leader``, ``no-leader``, ``no-writes``."""
     label: str
-    """Short text shown inside it."""
     tip: str
-    """The full text."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,9 +57,9 @@ class Story:
     """Seconds covered by each row."""
     lanes: tuple[Lane, ...]
     gaps: tuple[Span, ...]
-    """Periods without writes."""
+    """Periods of write downtime."""
     flags: tuple[Mark, ...]
-    """What happened; the role of each is its `Kind`."""
+    """The incidents; each role is an `IncidentKind`."""
     warmup_s: float
     streams: tuple[StreamSample, ...] = ()
     name: Name = short_node
@@ -70,14 +68,7 @@ class Story:
 def story_of(
     timeline: Timeline, account: Account, outages: Sequence[Outage], happened: Sequence[Happening]
 ) -> Story | None:
-    """None if nothing is known of any time.
-
-    Args:
-        timeline: the run's seconds; a watch has none.
-        account: by its events; without any, the timeline's leaders and states are drawn, to the second.
-        outages: its periods without writes.
-        happened: what happened, in words.
-    """
+    """Build the chart data; None if no times are known. Without events, node states come from the per-second rows."""
     rows = timeline.rows
     roles = account.roles if account.roles.nodes else _by_rows(rows)
     origin, end = (rows[0].at, rows[-1].end) if rows else (account.watched.began, roles.known_until)
@@ -110,11 +101,10 @@ def _by_rows(rows: Sequence[TimelineRow]) -> Roles:
 
 
 def _lanes(roles: Roles, origin: float, end: float, name_of: Name) -> Iterator[Lane]:
-    """Those of the leader, the term and each node."""
     names = [name_of(node) for node in roles.nodes]
 
     def lane(name: str, track: Track[V], shown: Callable[[V], tuple[str, str, str]]) -> Lane:
-        """``shown`` gives a value's kind, label and tip; neighbours that look alike are one period."""
+        """Build a lane, merging neighbours for which ``shown`` gives the same (kind, label, tooltip)."""
         alike = ((look, [*some]) for look, some in groupby(track.between(origin, end), lambda one: shown(one[2])))
         return Lane(name, tuple(Span(some[0][0] - origin, some[-1][1] - origin, *look) for look, some in alike))
 
@@ -137,5 +127,5 @@ def _gap(outage: Outage, origin: float, end: float, name: Name) -> Span:
 
 
 def node_class(name: str, nodes: Sequence[str]) -> str:
-    """The CSS class of a node's colour."""
+    """Return the CSS class of a node's colour."""
     return f"node-{nodes.index(name)}" if name in nodes else "node-other"

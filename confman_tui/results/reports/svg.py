@@ -10,7 +10,6 @@ from collections.abc import Iterable
 from markupsafe import Markup, escape
 
 QUIET = "#7f8a9938"
-"""Of grids and grounds, on any background."""
 RED, GREY = "#d2463c", "#7b8694"
 _ROLES = {
     "#2b7fc3": "writes ok all after",
@@ -39,23 +38,21 @@ _ORDERED = (
     *("#0b6cb0", "#a8650f", "#007a68", "#86438a", "#55752a", "#4f5fb3", "#9a4a37", "#35717c", "#75527a"),
     *("#d2463c", "#6f7b2c", "#5b6675", "#b0447c"),
 )
-"""Of runs and causes, whose roles end with a number."""
 _LEADERS = ("#00795c", "#0e7490", "#3b7d23", "#14532d", "#155e63")
-"""Of the nodes in the leader's lane. All are greens and teals: warm colours and violets stand for trouble."""
+"""Only greens and teals, since warm colours and violets mean trouble."""
 
 
 def colour(role: str) -> str:
-    """The colour of what a line, mark or period shows, readable on light and dark backgrounds."""
+    """Return the colour for a role, readable on light and dark backgrounds."""
     kind, _, number = role.rpartition("-")
     palette = _LEADERS if kind == "node" else _ORDERED
     return _COLOURS.get(role) or (palette[int(number) % len(palette)] if number.isdecimal() else GREY)
 
 
 def tag(name: str, *children: str, **attributes: str | float | None) -> Markup:
-    """An element. Plain texts are escaped, Markup is inserted unchanged.
+    """Build an element, escaping all text that is not Markup and omitting attributes that are None.
 
-    Attributes with None are left out; ``class_`` becomes class, and other underscores in names become hyphens. Numbers
-    get at most two decimals, since a picture's unit is about a pixel.
+    ``class_`` becomes ``class``, and other underscores in names become hyphens.
     """
     written = "".join(
         f' {key.removesuffix("_").replace("_", "-")}="{escape(value if isinstance(value, str) else number(value))}"'
@@ -68,13 +65,13 @@ def tag(name: str, *children: str, **attributes: str | float | None) -> Markup:
 
 
 def number(value: float) -> str:
-    """A coordinate: at most two decimals, no zeros at the end."""
+    """Format a coordinate with at most two decimals, since a unit is about a pixel."""
     text = f"{value:.2f}".rstrip("0").rstrip(".")
     return "0" if text in ("", "-0") else text
 
 
 def path(points: Iterable[tuple[float, float] | None]) -> str:
-    """The path through these points, interrupted at None; a single point becomes a dot (round line ends)."""
+    """Return path data through the points, interrupted at None; a single point becomes a dot."""
     parts: list[str] = []
     before = None
     for point in points:
@@ -85,7 +82,7 @@ def path(points: Iterable[tuple[float, float] | None]) -> str:
 
 
 def clock(seconds: float) -> str:
-    """A moment of a run: ``12 s``, ``1.5 s``, ``2:05``, ``1:02:05``."""
+    """Format a time within a run as ``12 s``, ``2:05`` or ``1:02:05``."""
     sign, seconds = ("−", -seconds) if seconds < 0 else ("", seconds)
     if seconds < 60:
         return f"{sign}{number(seconds)} s"

@@ -1,4 +1,4 @@
-"""The pictures of a run over time (throughput, latency, failures, the cluster's lanes) and of its elections."""
+"""Draws a run's time charts (throughput, latency, failures, cluster lanes) and its election waterfall."""
 
 from __future__ import annotations
 
@@ -23,13 +23,11 @@ _STEPS_S = (
     *(0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900),
     *(1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400),
 )
-"""Seconds between ticks."""
 MOST_DRAWN = 40
 _NO_WRITES = {"no-writes": "write downtime"}
 
 
 def over_time(story: Story) -> list[Picture]:
-    """Throughput, latency, failures (where there were any) and the cluster's lanes, on one axis."""
     graphs = [(throughput(story), 170), (_latency(story), 190), (_failures(story), 90)] if story.rows else []
     graphs += [(_streams(story, view), 170) for view in (WATCHES, LEASES)]
     faults = [(flag.x, flag.text, flag.role) for flag in story.flags if flag.role == Kind.FAULT]
@@ -52,7 +50,6 @@ def _marks(story: Story) -> tuple[Mark, ...]:
 
 
 def throughput(story: Story) -> Graph:
-    """Successful requests per second, reads on top of writes."""
     rows = story.rows
 
     def each_second(count: Callable[[TimelineRow], float]) -> list[Point]:
@@ -76,7 +73,6 @@ def throughput(story: Story) -> Graph:
 
 
 def _latency(story: Story) -> Graph | None:
-    """The percentiles of each second, and the slowest request as a dot; None if no request succeeded."""
     lines = latency_lines(story.rows, story.origin)
     held = [point[1] for line in lines for point in line.points if point]
     if not held:
@@ -87,7 +83,6 @@ def _latency(story: Story) -> Graph | None:
 
 
 def _streams(story: Story, view: StreamView) -> Graph | None:
-    """Watch events or lease renewals by member; None if the run had none."""
     lines = view.lines(story.streams, story.origin, story.name, [f"member-{number}" for number in range(9)])
     values = [point[1] for line in lines for point in line.points if point]
     if not values:
@@ -97,8 +92,6 @@ def _streams(story: Story, view: StreamView) -> Graph | None:
 
 
 def _failures(story: Story) -> Graph | None:
-    """Failed requests per second, stacked by cause; None if none failed."""
-
     def rates(row: TimelineRow) -> dict[Cause, float]:
         return {cause: count / max(row.seconds, 1e-3) for cause, count in row.failed.items()}
 
@@ -115,7 +108,6 @@ def _coarse_words(story: Story, what: str) -> str:
 
 
 def _lanes(story: Story) -> Picture:
-    """Leader, terms, states of the nodes, periods without writes, and faults."""
     about = "The leader, its term, and each node's state."
     legend = {**{f"state-{state}": words for state, words in STATE_WORDS.items()}, "no-leader": "no leader known"}
     flags = [(flag.x, flag.text, flag.role) for flag in story.flags if flag.role in (Kind.FAULT, Kind.LOAD)]
@@ -124,8 +116,7 @@ def _lanes(story: Story) -> Picture:
 
 
 def waterfall(elections: Sequence[Election], name: Name = short_node) -> Picture | None:
-    """The steps of each election, all on one scale, and below them its write downtime; of many elections, the
-    longest. None without any."""
+    """Draw the steps and write downtime of the longest elections on one scale; None without elections."""
     held = [election for election in elections if _steps(election)]
     if not held:
         return None
@@ -140,7 +131,6 @@ def waterfall(elections: Sequence[Election], name: Name = short_node) -> Picture
 
 
 def _steps(election: Election) -> list[Span]:
-    """The steps that were seen, each from the one before."""
     ends = step_ends(election)
     steps = zip(accumulate(ends.values(), max, initial=0.0), ends.items(), strict=False)
     return [Span(start, end, f"step-{place}", "", STEPS[place][1]) for start, (place, end) in steps if end > start]

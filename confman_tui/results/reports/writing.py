@@ -1,4 +1,4 @@
-"""Writes reports as files, on named runs and on runs that the program has just finished."""
+"""Writes report files for named runs and for the runs that this process has just finished."""
 
 from __future__ import annotations
 
@@ -21,17 +21,12 @@ from confman_tui.results.store.run_store import RunStore, StoredRun
 
 HTML, MARKDOWN, JUNIT = "html", "markdown", "junit"
 FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
-"""File names in a run's folder, by format."""
 STEP_SUMMARY = "GITHUB_STEP_SUMMARY"
 """The environment variable with the path of GitHub's job summary."""
 
 
 def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
-    """A report on these runs; if there are several, their comparison comes first.
-
-    Raises:
-        ResultsError: data for the comparison can't be read. Unreadable parts of the runs themselves are left out.
-    """
+    """Render a report, with a comparison first if there are several runs. Raises ResultsError if that is unreadable."""
     data = [
         data_of(run, [one for one in store.together(run) if one.manifest.repeat < run.manifest.repeat]) for run in runs
     ]
@@ -58,8 +53,10 @@ def _rendered(reports: Sequence[RunReport], compared: ComparisonReport | None, f
 
 
 def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = False) -> ComparisonReport | None:
-    """Compare the first run with each of the others. Runs with the same label (if labels differ) or from the same
-    ``--repeat`` are one side. None if there is only one side."""
+    """Compare the first run with each other one; None if there is only one side.
+
+    Runs with the same label (if labels differ) or from the same ``--repeat`` form one side.
+    """
     by_label = len({run.manifest.label for run in runs}) > 1
     sides: dict[str, list[StoredRun]] = {}
     for run in runs:
@@ -77,11 +74,7 @@ def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = 
 
 
 def write_report(store: RunStore, runs: Sequence[StoredRun], format: str, path: Path | None = None) -> Path:
-    """Write a report, and return its path: ``path`` if given, else in the only run's folder, else in the output folder.
-
-    Raises:
-        ResultsError: it can't be written.
-    """
+    """Write a report to ``path``, else to the only run's folder, else to the output folder. Raises ResultsError."""
     return save(report_text(store, runs, format), store, runs, format, path)
 
 
@@ -98,11 +91,7 @@ def save(text: str, store: RunStore, runs: Sequence[StoredRun], format: str, pat
 
 
 def append_summary(text: str, environ: Mapping[str, str]) -> Path | None:
-    """Append Markdown to GitHub's job summary; None if there is none.
-
-    Raises:
-        ResultsError: it can't be written.
-    """
+    """Append Markdown to GitHub's job summary and return its path; None outside GitHub. Raises ResultsError."""
     name = environ.get(STEP_SUMMARY)
     if not name:
         return None
@@ -119,17 +108,8 @@ def append_summary(text: str, environ: Mapping[str, str]) -> Path | None:
 def reports_of_this_program(
     output_dir: Path, formats: Sequence[str], began: float, environ: Mapping[str, str]
 ) -> Iterator[str]:
-    """Write reports on all runs of this process into their folders; returns a line for each.
-
-    Args:
-        output_dir: where the runs are kept.
-        formats: the formats, among `FILE_NAMES`.
-        began: only runs that began at this time or later, in seconds since the epoch.
-        environ: the environment, for GitHub's summary.
-
-    Raises:
-        ResultsError: a report can't be written; earlier ones were.
-    """
+    """Write reports on this process's runs since ``began`` (epoch seconds), yielding a line each. Raises
+    ResultsError."""
     store = RunStore(output_dir)
     for manifest in _made_here(store.runs(since=began)):
         run = StoredRun(manifest, store.folder / manifest.id)
@@ -141,8 +121,7 @@ def reports_of_this_program(
 
 
 def _made_here(runs: Sequence[Manifest]) -> list[Manifest]:
-    """The runs of this process that get a report, in order: steps are part of their series' report, repeats of the last
-    one's."""
+    """Return this process's runs in order, without series steps and earlier repeats, which other reports include."""
     mine = sorted((one for one in runs if one.writer_pid == os.getpid()), key=lambda one: (one.started, one.id))
     last = {one.group: one.id for one in mine if one.group}
     return [one for one in mine if not one.parent and last.get(one.group, one.id) == one.id]

@@ -1,1 +1,1 @@
-"""Statistics of results: the spread of repeated runs, comparisons, the bend of a curve. Pure arithmetic."""
+"""Statistics of results: the spread of repeated runs, significance tests, and the knee of a curve."""

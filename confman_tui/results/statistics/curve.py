@@ -10,22 +10,16 @@ from statistics import StatisticsError, linear_regression
 from confman_tui.results.statistics.two_samples import t_quantile
 
 LEAST_POINTS = 3
-"""Least points for a knee: two points only make a straight line."""
 LEAST_BEND = 0.15
-"""Least distance of a knee from the straight line, as a share of the curve's height: anything less is noise."""
+"""A knee's minimum distance from the straight line, as a share of the curve's height; less is noise."""
 
 
 def knee_of_growth(users: Sequence[float], rates: Sequence[float]) -> int | None:
-    """The index of the knee, from which more users bring little; None if throughput grows steadily.
+    """Return the index beyond which more users add little throughput; None if it grows steadily.
 
-    Kneedle (V. Satopää, J. Albrecht, D. Irwin, B. Raghavan: "Finding a 'Kneedle' in a Haystack: Detecting Knee Points
-    in System Behavior", ICDCS Workshops 2011) in its offline form, with its sensitivity S = 1: users and throughput are
-    scaled to 0 … 1; the knee is where the curve lies highest above the straight line of linear growth, if by at least
-    S / (n - 1), n the number of points. Two things are different here: zero users with zero throughput is also a point,
-    so that the first step can be the knee; and the curve must lie at least `LEAST_BEND` above the line, so that noise
-    over many steps does not count. Only the highest knee counts, and fewer than `LEAST_POINTS` steps have none.
-
-    ``users`` ascend and are above zero.
+    This is offline Kneedle with S = 1 (Satopää et al., ICDCS Workshops 2011): the highest point of the normalized curve
+    above the diagonal, if by at least 1 / (n - 1). Here the origin is a point too, so that the first step can be the
+    knee, and `MIN_BEND` filters noise. ``users`` must be positive and ascending.
     """
     if len(users) < LEAST_POINTS or max(rates) <= 0:
         return None
@@ -35,13 +29,9 @@ def knee_of_growth(users: Sequence[float], rates: Sequence[float]) -> int | None
 
 
 def knee_of_decline(sizes: Sequence[float], rates: Sequence[float]) -> int | None:
-    """The index of the greatest size that costs little, beyond which throughput falls; None if it does not fall, or
-    falls steadily from the first step.
+    """Return the index of the largest size before throughput falls; None if it never falls or falls from the start.
 
-    The same rule as `knee_of_growth` for a curve that bends downwards: the sizes are scaled by their logarithm, and the
-    knee is where throughput lies highest above the straight line down to nothing at the greatest size.
-
-    ``sizes`` ascend and are above zero.
+    This is `knee_of_growth` for a falling curve over log sizes. ``sizes`` must be positive and ascending.
     """
     if len(sizes) < LEAST_POINTS or max(rates) <= 0:
         return None
@@ -55,7 +45,7 @@ def knee_of_decline(sizes: Sequence[float], rates: Sequence[float]) -> int | Non
 
 
 def _highest(above: Sequence[float]) -> int | None:
-    """Index of the highest point above the line (the first of several); None if it is not high enough."""
+    """Return the index of the first highest point above the line; None if it is not high enough."""
     best = max(range(len(above)), key=lambda index: (above[index], -index))
     enough = max(1 / len(above), LEAST_BEND)
     return best if above[best] >= enough * (1 - 1e-9) else None
@@ -66,21 +56,14 @@ class Line:
     """A straight line through measurements."""
 
     slope: float
-    """How much y rises for each x."""
     start: float
-    """y where x is 0."""
     fit: float
-    """The coefficient of determination R²: the share of y's variance that the line explains, 0 to 1."""
     within: float | None
     """Half the 95 % confidence interval of the slope; None with two points, through which any line goes."""
 
 
 def line_through(xs: Sequence[float], ys: Sequence[float]) -> Line | None:
-    """The straight line of least squares; None with fewer than two different xs.
-
-    The slope's interval is t(n - 2) * sqrt(SSE / (n - 2) / Sxx), as in any textbook of regression (Draper & Smith,
-    Applied Regression Analysis, 1.4).
-    """
+    """Fit a least-squares line (slope interval: Draper & Smith, 1.4); None with fewer than two different xs."""
     try:
         slope, start = linear_regression(xs, ys)
     except StatisticsError:

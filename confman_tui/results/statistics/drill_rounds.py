@@ -1,4 +1,4 @@
-"""Computes the figures of a drill's rounds and their spread."""
+"""Computes the metrics of a drill's rounds and their spread."""
 
 from __future__ import annotations
 
@@ -21,28 +21,21 @@ _OF_ELECTION = {
     "recover90_s": "recover90_s",
     "writes_missed": "writes_missed",
 }
-"""The figures of a round and the fields of its `Election` that hold them."""
 P95 = 95.0
 SINCE_FAULT = ("detect_s", "elect_s", "agree_s", "first_write_s", "recover90_s")
-"""Figures that are moments, in seconds from the fault, and can therefore be ordered …"""
+"""The metrics that are points in time, in seconds from the fault."""
 LASTING = ("without_writes_s", "client_stall_s", "return_s")
-"""… and those that are durations."""
 ROUND_MEASURES = (*SINCE_FAULT, *LASTING)
-"""The figures whose spread over the rounds is shown."""
 BACK_STEPS = ("answers_s", "follows_s", "caught_up_s")
-"""The steps of the failed node's return, in seconds from the end of the fault (`NodeReturn`). Where a round's figures
-stand together, ``back_`` is put before their names."""
+"""In seconds from the end of the fault; `round_metrics` prefixes them with ``back_``."""
 
 
 def figures_of(round_: DrillRound) -> dict[str, float | None]:
-    """The figures of a round, in seconds from the fault unless said otherwise; None: not seen.
+    """Return a round's metrics in seconds; None for what was not seen.
 
-    ``detect_s``: the loss of the leader could be known; ``elect_s``: a node said that it leads; ``agree_s``: all live
-    nodes named it; ``first_write_s``: a write was acknowledged again; ``recover90_s``: throughput was back at 90 %,
-    never before that. Not from the fault but lengths are ``without_writes_s`` ± ``uncertainty_s``, for how long writes
-    were impossible: it may begin a moment before or after the fault, so that it can be longer or shorter than
-    ``first_write_s``; and ``return_s``, from the fault's end until the node had caught up. Those of `BACK_STEPS` are
-    moments, from that end.
+    `SINCE_FAULT` are the times until the leader's loss was detectable, a node led, all nodes agreed, a write succeeded,
+    and throughput was back at 90 %. Write downtime (``without_writes_s``) may begin just before or after the fault, so
+    it can differ from ``first_write_s``. ``return_s`` is the recovery time after the fault's end.
     """
     figures = {name: getattr(round_.election, field, None) for name, field in _OF_ELECTION.items()}
     if round_.downtime is not None:
@@ -55,18 +48,17 @@ def figures_of(round_: DrillRound) -> dict[str, float | None]:
 
 
 def downtimes(rounds: Sequence[DrillRound]) -> list[float]:
-    """The write downtime of each checked round in seconds: the one source for headline, verdict, tables and JSON."""
+    """Return each checked round's write downtime in seconds: the one source for headline, verdict, tables and JSON."""
     return [figures_of(round_)["without_writes_s"] or 0.0 for round_ in rounds if round_.judged]
 
 
 def restarted(rounds: Sequence[DrillRound]) -> tuple[int, float]:
-    """How many members a rolling restart brought back, and the seconds from its first stop to its last recovery."""
+    """Return the members that a rolling restart brought back, and the seconds from first stop to last recovery."""
     done = [round_ for round_ in rounds if round_.return_s is not None]
     return len(done), (done[-1].ended or 0.0) - (done[0].began or 0.0) if done else 0.0
 
 
 def summary_of(rounds: Sequence[DrillRound]) -> list[str]:
-    """The texts of `drill_metrics`."""
     return [metric.text for metric in drill_metrics(rounds)]
 
 
@@ -85,8 +77,7 @@ def drill_metrics(rounds: Sequence[DrillRound]) -> list[HeadlineMetric]:
 
 
 def distribution(values: Sequence[float]) -> dict[str, float | None]:
-    """Minimum, median, 95th percentile (see `confman_tui.core.percentiles`) and maximum; and ``p95_is_max``: whether
-    there are too few values, fewer than 20, for the 95th percentile to be any but the maximum."""
+    """Return min, median, p95 and max. ``p95_is_max`` is true for fewer than 20 values."""
     if not values:
         return {"min": None, "median": None, "p95": None, "max": None, "p95_is_max": False}
     return {
@@ -99,12 +90,12 @@ def distribution(values: Sequence[float]) -> dict[str, float | None]:
 
 
 def distributions(rounds: Sequence[DrillRound]) -> dict[str, dict[str, float | None]]:
-    """How each of `ROUND_MEASURES` and of `BACK_STEPS` is distributed over the rounds that could be judged."""
+    """Return the distribution of each metric over the checked rounds."""
     judged = [figures_of(round_) for round_ in rounds if round_.judged]
     names = (*ROUND_MEASURES, *(f"back_{name}" for name in BACK_STEPS))
     return {name: distribution([value for row in judged if (value := row[name]) is not None]) for name in names}
 
 
 def spread_rows(rounds: int) -> tuple[str, ...]:
-    """The keys of `distribution` to show for this many checked rounds. Of fewer than 20, the p95 is the maximum."""
+    """Return the keys of `distribution` to show for this many rounds; below 20, p95 would equal the maximum."""
     return ("min", "median", "max") if is_greatest(P95, rounds) else ("min", "median", "p95", "max")

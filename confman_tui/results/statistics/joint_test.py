@@ -1,28 +1,16 @@
-"""Tests which of several metrics differ between two sets of runs, with one error rate for all together. Pure.
+"""A permutation test of which metrics differ between two sets of runs, with one error rate for all metrics.
 
-Fifteen metrics tested at 5 % each would call more than half of all equal pairs different. Correcting each p by the
-number of tests (Bonferroni, Holm) is no way out with few runs: of five runs a side, the smallest p that a test by ranks
-can give is 2/252 = 0.0079, which times seven is above 5 % already, so nothing could ever be found.
+Fifteen separate tests at 5 % would call over half of all equal pairs different. Bonferroni or Holm would find nothing:
+with five runs a side, a rank test's smallest p is 2/252, which times seven already exceeds 5 %.
 
-So the runs themselves are permuted: if nothing changed, it is arbitrary which of them are called old and which new, and
-every other division is as likely as the actual one. For each division, the greatest statistic over all metrics is
-taken; a metric differs if its own statistic, in the actual division, is among the 5 % greatest of those. Since whole
-runs are permuted, correlations between the metrics (such as between percentiles of one run) are preserved. This is the
-"step-down maxT" of P. H. Westfall and S. S. Young, "Resampling-Based Multiple Testing", 1993 (algorithm 4.1), in the
-form of Y. Ge, S. Dudoit and T. P. Speed, "Resampling-based multiple testing for microarray data analysis", Test 12,
-2003: exact for any distribution if nothing changed, and with the same bound for those that did not change where others
-did.
+So whole runs are permuted between the sides, which preserves correlations, and a metric differs if its statistic is in
+the top 5 % of the per-split maxima: the step-down maxT of Westfall and Young, "Resampling-Based Multiple Testing",
+1993, algorithm 4.1, in the form of Ge, Dudoit and Speed, Test 12, 2003. It is exact for any distribution.
 
-The statistic is Student's t of the logarithms, with three changes. None of them affects the error rate, because all
-divisions are treated alike:
-
-- Five runs determine a standard deviation only to about a quarter, so among many metrics one always has a small one,
-  and thus a great t, by chance. Each variance is therefore shifted towards the metrics' common one, the more so the
-  more similar they are, and not at all if they differ widely: the moderated t of G. K. Smyth, "Linear models and
-  empirical Bayes methods for assessing differential expression in microarray experiments", Statistical Applications in
-  Genetics and Molecular Biology 3, 2004 (section 6.2).
-- A difference too small to matter counts as zero, so that it does not weaken the test of others.
-- Some metrics have a lower weight than others (`Measured.weight`).
+The statistic is Student's t of the logarithms, with three changes that treat all splits alike and so keep the error
+rate. Variances are shrunk towards a common one, since with few runs one is always small by chance (Smyth's moderated t,
+Statistical Applications in Genetics and Molecular Biology 3, 2004, section 6.2). Differences too small to matter count
+as zero, so that they don't weaken the test of others. Metrics are weighted.
 """
 
 from __future__ import annotations
@@ -37,15 +25,11 @@ from random import Random
 from typing import Any
 
 ERROR_RATE = 0.05
-"""Error rate for all metrics of one pair together."""
 _ALL_UP_TO = 6_500
-"""Up to this number of divisions (eight runs a side), all of them are used …"""
+"""Enough for eight runs a side; beyond that, a fixed random sample of splits is used."""
 _DRAWN = 4_999
-"""… otherwise this many random ones, always the same."""
 _GROUPS = 100
-"""Of more runs than this on each side, several change sides together (see `_grouped`)."""
 _LEAST_IN_COMMON = 3
-"""Least metrics for an estimate of the common variance."""
 
 _Choose = Callable[[Sequence[float]], tuple[float, ...]]
 
@@ -55,17 +39,17 @@ class Measured:
     """The values of one metric in all runs."""
 
     values: tuple[float | None, ...]
-    """One value per run, the old runs first; None if a run has no such figure."""
+    """One value per run, the old runs first; None if a run lacks the metric."""
     least: float
     """The smallest difference that matters: a share (0.05 is 5 %) or, if not ``relative``, in the values' unit."""
     relative: bool = True
     weight: float = 1.0
-    """Factor of its t in the comparison with other metrics."""
+    """Multiplies the metric's t statistic."""
 
 
 @dataclass(frozen=True, slots=True)
 class _Scaled:
-    """A metric on the scale on which it is tested: around zero, logarithms where all values are above zero."""
+    """A metric's centred values, as logarithms if all are positive."""
 
     values: list[float]
     """The sum for each group of runs; 0 where none has a value."""
@@ -80,30 +64,22 @@ class _Scaled:
 
     @property
     def freedom(self) -> int:
-        """Degrees of freedom of the variance within the two sides."""
         return self.count - 2
 
 
 def can_differ(old: int, new: int) -> bool:
-    """Whether this many runs a side can show any difference: two divisions, the actual one and its mirror image, must
-    be at most 5 % of all. Four a side can, and three against five."""
+    """Return whether the actual split and its mirror are at most 5 % of all: true from 4 against 4, or 3 against 5."""
     return old > 0 and new > 0 and 2 / math.comb(old + new, old) <= ERROR_RATE
 
 
 def chances_together(metrics: Sequence[Measured], old: int) -> list[float]:
-    """For each metric the probability that any metric differs as much if nothing changed: at most `ERROR_RATE` for
-    those that differ.
-
-    Args:
-        metrics: the metrics of the same runs in the same order, with at least one run on each side.
-        old: the number of old runs.
-    """
+    """Return each metric's p-value, adjusted for all metrics. The first ``old`` values of each are the old runs."""
     if not metrics:
         return []
     few, many = _grouped(len(metrics[0].values), old)
     scaled = [_scaled(metric, (*few, *many)) for metric in metrics]
     chosen = len(few) * len(few[0])
-    # the first division is the actual one
+    # the first split is the actual one
     rows = [_statistics(scaled, take, chosen) for take in _divisions(len(few) + len(many), len(few))]
     order = sorted(range(len(metrics)), key=lambda at: -rows[0][at])
     # sums of the same numbers in another order differ in their last digits
@@ -124,11 +100,10 @@ def chances_together(metrics: Sequence[Measured], old: int) -> list[float]:
 
 
 def _grouped(runs: int, old: int) -> tuple[list[tuple[int, ...]], ...]:
-    """The places of the runs of both sides, in groups that change sides together; the smaller side comes first.
+    """Return each side's run indexes in groups that are permuted together, the smaller side first.
 
-    Up to some hundred runs a side, each is a group of its own. Of thousands, random groups of equal size are as
-    exchangeable as single runs, so the test is as exact, and takes no longer. Runs that fill no group (fewer than one
-    in a hundred) are left out.
+    Groups are single runs up to about 200 runs a side. Beyond that, equal random groups keep the test exact and fast;
+    leftover runs (under 1 %) are dropped.
     """
     sides = sorted((range(old), range(old, runs)), key=len)
     size = max(1, len(sides[0]) // _GROUPS)
@@ -139,10 +114,7 @@ def _grouped(runs: int, old: int) -> tuple[list[tuple[int, ...]], ...]:
 
 @lru_cache(maxsize=32)
 def _divisions(runs: int, old: int) -> tuple[_Choose, ...]:
-    """Functions that select the groups of the old runs in each division, beginning with the actual one.
-
-    With as many old as new ones, half of the divisions are enough: the other half are their mirror images.
-    """
+    """Return a selector of the old side for each split, the actual split first. Mirror images are skipped."""
     mirrored = 2 * old == runs
     if math.comb(runs, old) <= _ALL_UP_TO * (2 if mirrored else 1):
         return tuple(_taker(places) for places in combinations(range(runs), old) if not mirrored or places[0] == 0)
@@ -183,7 +155,7 @@ def _scaled(metric: Measured, groups: Sequence[tuple[int, ...]]) -> _Scaled:
 
 
 def _statistics(metrics: Sequence[_Scaled], take: _Choose, old: int) -> list[float]:
-    """The squared statistic of each metric in one division; 0 if the difference is unknown or too small to matter."""
+    """Return each metric's squared statistic in one split; 0 if the difference is unknown or too small to matter."""
     apart: list[float] = []
     variances: list[float] = []
     shares: list[float] = []
@@ -216,11 +188,9 @@ def _statistics(metrics: Sequence[_Scaled], take: _Choose, old: int) -> list[flo
 
 
 def _in_common(metrics: Sequence[_Scaled], variances: Sequence[float]) -> tuple[float, float]:
-    """The common variance of the logarithms, with its weight in degrees of freedom (infinite: the variances differ only
-    by chance; 0: there is nothing in common).
+    """Return (degrees of freedom, variance) of Smyth's prior, estimated from the moments of log s².
 
-    Smyth's estimate from the moments of log s²: its variance is trigamma(d/2) + trigamma(d0/2), where d are the degrees
-    of freedom of s² and d0 those in common. Of trigamma and digamma the first terms of their asymptotic series will do.
+    Infinite degrees mean that the variances differ only by chance, 0 that they have nothing in common.
     """
     known = [
         (math.log(variance), metric.freedom / 2)

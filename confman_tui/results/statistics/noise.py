@@ -1,7 +1,6 @@
 """Computes the spread of repeated runs, and whether two sets of runs differ by more than that.
 
-Each run gives one figure (its throughput, its p99); the runs are the sample, never the requests within a run, because
-requests of one run share the state of the cluster and of the machine and so are not independent.
+Each run is one sample, because the requests within a run share cluster and machine state and are not independent.
 """
 
 from __future__ import annotations
@@ -16,12 +15,7 @@ from confman_tui.results.statistics.two_samples import error_of_means, t_quantil
 
 
 def spread(values: Sequence[float]) -> Spread:
-    """Median, range, mean, standard deviation (of the sample, n - 1), median absolute deviation, and the 95 %
-    confidence interval of the mean: mean ± t(n - 1) * stdev / sqrt(n).
-
-    The interval says where the mean of any number of such runs lies, if runs differ about normally. With one value
-    there is no deviation and no interval (None). ValueError without any value.
-    """
+    """Return summary statistics with Student's 95 % interval of the mean. Raises ValueError without values."""
     if not values:
         raise ValueError("no values")
     mean, middle = fmean(values), median(values)
@@ -59,11 +53,7 @@ class Difference:
 
 
 def difference(before: Sequence[float], after: Sequence[float]) -> Difference | None:
-    """Compare the means of two sets of runs; None when one is empty or the earlier mean is not above zero.
-
-    Welch's t-test at 95 % (see `error_of_means`): the noise is t(f) times the standard error, with the degrees of
-    freedom f rounded down.
-    """
+    """Compare means by Welch's t-test at 95 %; None if a side is empty or the earlier mean is not positive."""
     if not before or not after or fmean(before) <= 0:
         return None
     old, new = fmean(before), fmean(after)

@@ -6,8 +6,7 @@ from confman_tui.results.model import ScenarioResult
 
 
 def opening_matters(result: ScenarioResult) -> bool:
-    """Whether the first seconds differ from the rest: throughput by a tenth, the median latency by a fifth, or a p99
-    of twice the rest's."""
+    """Return whether throughput differs from the rest by 10 %, or the median is 20 % higher, or p99 is double."""
     first = result.outcome.opening
     if first is None:
         return False

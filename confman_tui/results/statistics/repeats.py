@@ -1,4 +1,4 @@
-"""Combines repeated runs of one scenario, and computes the spread of their figures."""
+"""Combines repeated runs of one scenario, and computes the spread of their metrics."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ MEASURES: tuple[Measure, ...] = get_args(Measure)
 MOST_BROKEN_KEYS = 1000
 VERDICT_COUNTS = ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked")
 _MORE_COUNTS = ("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe")
-"""Figures that may be missing in documents of early versions."""
+"""Counts that may be missing in documents of early versions."""
 _READS_COUNTS = (
     *("reads", "refused", "writes", "registers", "stale", "stale_unready"),
     *("read_your_writes_broken", "monotonic_broken", "wrong"),
@@ -27,7 +27,6 @@ _READS_COUNTS = (
 
 
 def repetition_of(result: ScenarioResult, number: int = 1) -> Repetition:
-    """The figures of a single run."""
     outcome = result.outcome
     return Repetition(
         number=number,
@@ -48,13 +47,12 @@ def repetition_of(result: ScenarioResult, number: int = 1) -> Repetition:
 
 
 def runs_of(result: ScenarioResult) -> tuple[Repetition, ...]:
-    """The figures of all runs in a result, at least one."""
+    """Return the result's repeats, or its single run."""
     return result.repeats or (repetition_of(result),)
 
 
 def combined(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioResult:
-    """Combine the latest run with the earlier ones: with its own outcome and files, but the elections, verdicts and
-    warnings of all runs, so that no problem is lost."""
+    """Return the latest result with the elections, verdicts and warnings of all runs, so that no problem is lost."""
     before = runs_of(earlier)
     return replace(
         latest,
@@ -75,8 +73,7 @@ def combined(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioResult:
 
 
 def added_verdicts(verdicts: Iterable[Verification | None]) -> Verification | None:
-    """The combined verdict on all writes, with the first 1,000 broken promises and the nodes of the run that read the
-    fewest; None if nothing was verified."""
+    """Sum the counts, with the node count of the run that read the fewest nodes; None if nothing was verified."""
     given = [verdict for verdict in verdicts if verdict is not None]
     if not given:
         return None
@@ -96,7 +93,7 @@ def added_verdicts(verdicts: Iterable[Verification | None]) -> Verification | No
 
 
 def added_reads(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdict | None:
-    """The combined verdict on the reads of several runs, each with its own registers; None if none was checked."""
+    """Sum the read checks of several runs; None if reads were never checked."""
     given = [verdict for verdict in verdicts if verdict is not None]
     if len(given) < 2:
         return given[0] if given else None
@@ -117,14 +114,13 @@ def added_reads(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdict | None:
 
 
 def values_of(result: ScenarioResult, measure: str) -> list[float]:
-    """One figure of each run that was not stopped early, or of all runs if all were. Runs without the figure are left
-    out."""
+    """Return the metric of each run that has it, skipping stopped runs unless all were stopped."""
     runs = [run for run in runs_of(result) if not run.stopped_early] or list(runs_of(result))
     return [value for run in runs if (value := getattr(run, measure)) is not None]
 
 
 def spreads(result: ScenarioResult) -> dict[str, Spread]:
-    """The spread of each figure over the runs; empty when the scenario ran once."""
+    """Return each metric's spread over the repeats; empty for a single run."""
     if len(result.repeats) < 2:
         return {}
     values = {measure: values_of(result, measure) for measure in MEASURES}
@@ -132,6 +128,5 @@ def spreads(result: ScenarioResult) -> dict[str, Spread]:
 
 
 def typical(result: ScenarioResult, measure: str) -> float | None:
-    """The median over the runs of one figure; the figure itself of a single run; None when there is none."""
     values = values_of(result, measure)
     return spread(values).median if values else None

@@ -8,8 +8,7 @@ from confman_tui.results.statistics.repeats import typical
 
 
 def whole_points(series: Series) -> tuple[SeriesPoint, ...]:
-    """The steps that count for the curves: not stopped early, with successful requests, and with the cluster, not the
-    generator, as their limit."""
+    """Return the steps that were completed, had successful requests, and were not generator-bound."""
     return tuple(
         point
         for point in series.points
@@ -22,9 +21,7 @@ def _is_whole(result: ScenarioResult) -> bool:
 
 
 def knee_of(series: Series) -> SeriesPoint | None:
-    """The step at the knee of throughput: of users, from which on more of them bring little
-    (`curve.knee_of_growth`); of payloads, up to which size costs little (`curve.knee_of_decline`). None without one,
-    and for entries, whose cost is given as a slope."""
+    """Return the step at the knee of throughput; None without a knee, or unless users or payloads vary."""
     points = whole_points(series)
     if series.kind not in (SeriesKind.USERS, SeriesKind.PAYLOAD) or not points:
         return None
@@ -36,13 +33,11 @@ def knee_of(series: Series) -> SeriesPoint | None:
 
 
 def typical_rps(point: SeriesPoint) -> float:
-    """The median throughput of a step's first scenario."""
     return typical(point.results[0], "rps") or 0.0
 
 
 def slope_of(series: Series, scenario: str, measure: str = "p50_us") -> Line | None:
-    """The straight line of least squares through a latency in ms against the entries there were, in thousands: its
-    slope is ms per 1,000 entries. None with fewer than two sizes."""
+    """Fit latency in ms against thousands of keys; None with fewer than two sizes."""
     pairs = [
         (result.entries_before / 1000, value / 1000)
         for point in whole_points(series)

@@ -1,8 +1,7 @@
-"""Compares two samples by Welch's test, or by Mann and Whitney's with the shift of Hodges and Lehmann. Pure arithmetic.
+"""Two-sample tests: Welch's, and Mann-Whitney with the Hodges-Lehmann shift.
 
-A sample has one figure per run, never the single requests of a run: those share the state of the cluster and the
-machine, and with 100,000 dependent values every test finds a difference. `tests/results/statistics` compares these
-functions with scipy, which is too large a dependency.
+A sample has one value per run, never per request: with 100,000 dependent values every test finds a difference. The
+tests compare these functions with scipy, which is too large a dependency.
 """
 
 from __future__ import annotations
@@ -18,10 +17,8 @@ from statistics import NormalDist, fmean, variance
 
 CONFIDENCE = 0.95
 _EXACT_UP_TO = 50
-"""Up to this many values of both sides together, Mann and Whitney's test is exact; beyond, the normal distribution is
-accurate enough."""
+"""For both sides together; beyond that, Mann-Whitney's normal approximation is accurate enough."""
 _SORTED_UP_TO = 10_000
-"""Up to this many differences are simply sorted."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,13 +28,12 @@ class Shift:
     size: float
     low: float | None
     high: float | None
-    """The interval around it; None where there are too few values for one."""
+    """The confidence interval of ``size``; None with too few values."""
     p: float | None
-    """The probability of a shift as great, in either direction, where there is none; None with too few values."""
+    """The two-sided p-value; None with too few values."""
 
     @property
     def is_certain(self) -> bool:
-        """Whether both the test and the interval show a difference."""
         if self.p is None or self.low is None or self.high is None:
             return False
         return self.p <= 1 - CONFIDENCE + 1e-12 and (self.low > 0 or self.high < 0)
@@ -45,34 +41,24 @@ class Shift:
 
 @dataclass(frozen=True, slots=True)
 class MeanError:
-    """The error of a difference of two means."""
+    """The standard error of a difference of two means, with its degrees of freedom."""
 
     error: float
-    """The standard error."""
     freedom: float
-    """Degrees of freedom of Student's t for it."""
 
 
 def t_tails(t: float, freedom: float) -> float:
-    """The probability that a Student's t with ``freedom`` degrees of freedom lies outside ±t.
-
-    The regularised incomplete beta function (NIST Digital Library of Mathematical Functions, 8.17.1) of
-    f / (f + t²), with f/2 and 1/2.
-    """
+    """Return the probability that Student's t lies outside ±t (NIST DLMF 8.17.1)."""
     return _incomplete_beta(freedom / 2, 0.5, t * t / (freedom + t * t))
 
 
 def t_probability(t: float, freedom: float) -> float:
-    """The probability that a Student's t with ``freedom`` degrees of freedom lies within ±t."""
+    """Return the probability that Student's t lies within ±t."""
     return 1 - t_tails(t, freedom)
 
 
 def _incomplete_beta(a: float, b: float, rest: float) -> float:
-    """I_x(a, b) for x = 1 - ``rest``, which is given instead of x because x is nearly 1 for a small t.
-
-    The continued fraction of DLMF 8.17.22, evaluated from its front as Lentz and Thompson & Barnett do; it converges
-    fast for x < (a + 1) / (a + b + 2), and 8.17.4 (x and 1 - x change places) serves the rest.
-    """
+    """Return I_x(a, b) for x = 1 - ``rest``, which is more precise near x = 1 (DLMF 8.17.22 and 8.17.4, by Lentz)."""
     x = 1 - rest
     if rest >= 1:
         return 0.0
@@ -103,10 +89,7 @@ def _beta_fraction(a: float, b: float, x: float) -> float:
 
 @lru_cache(maxsize=256)
 def t_quantile(freedom: float, confidence: float = CONFIDENCE) -> float:
-    """The t within whose ± a Student's t with ``freedom`` degrees of freedom lies with that probability.
-
-    Found by halving, to 1e-9. ValueError with less than one degree of freedom, or a probability not within 0 to 1.
-    """
+    """Return the two-sided critical t, to 1e-9. Raises ValueError unless ``freedom`` ≥ 1 and 0 < ``confidence`` < 1."""
     if freedom < 1 or not 0 < confidence < 1:
         raise ValueError("at least one degree of freedom, and a probability between 0 and 1")
     low, high = 0.0, 1.0
@@ -122,11 +105,9 @@ def t_quantile(freedom: float, confidence: float = CONFIDENCE) -> float:
 
 
 def error_of_means(old: Sequence[float], new: Sequence[float]) -> MeanError | None:
-    """The error of the difference of two means; None where it can't be known: one value on each side, or none on one.
+    """Return Welch's standard error (Biometrika 34, 1947); None if a side is empty or both have a single value.
 
-    As B. L. Welch has it ("The generalization of 'Student's' problem when several different population variances are
-    involved", Biometrika 34, 1947): sqrt(va/na + vb/nb), with the degrees of freedom of Welch and Satterthwaite. A
-    single value on one side is taken to spread as those on the other do: s * sqrt(1 + 1/n), n - 1 degrees.
+    A single value on one side is assumed to have the other side's variance.
     """
     sides = [(variance(values) / len(values), len(values)) for values in (old, new) if len(values) > 1]
     if not sides or not old or not new:
@@ -143,7 +124,7 @@ def error_of_means(old: Sequence[float], new: Sequence[float]) -> MeanError | No
 
 
 def welch(old: Sequence[float], new: Sequence[float], confidence: float = CONFIDENCE) -> Shift:
-    """The difference of the means, by Welch's t-test (see `error_of_means`); ValueError when a side is empty."""
+    """Test the difference of the means by Welch's t-test. Raises ValueError if a side is empty."""
     if not old or not new:
         raise ValueError("at least one value on each side")
     size = fmean(new) - fmean(old)
@@ -157,14 +138,9 @@ def welch(old: Sequence[float], new: Sequence[float], confidence: float = CONFID
 
 
 def mann_whitney(old: Sequence[float], new: Sequence[float], confidence: float = CONFIDENCE) -> Shift:
-    """The shift of Hodges and Lehmann (the median of all differences of a new value and an old one) with its interval,
-    and the two-sided p of Mann and Whitney; ValueError when a side is empty.
+    """Return the Hodges-Lehmann shift with Mann-Whitney's two-sided p. Raises ValueError if a side is empty.
 
-    H. B. Mann and D. R. Whitney, "On a test of whether one of two random variables is stochastically larger than the
-    other", Annals of Mathematical Statistics 18, 1947. J. L. Hodges and E. L. Lehmann, "Estimates of location based on
-    rank tests", the same 34, 1963. The interval goes from the k-th smallest difference to the k-th largest, with the
-    greatest k for which a U below k is improbable enough (M. Hollander, D. A. Wolfe, "Nonparametric Statistical
-    Methods", section 4.3): at least ``confidence``, of few values more.
+    The interval covers at least ``confidence`` (Hollander and Wolfe, "Nonparametric Statistical Methods", 4.3).
     """
     if not old or not new:
         raise ValueError("at least one value on each side")
@@ -177,11 +153,7 @@ def mann_whitney(old: Sequence[float], new: Sequence[float], confidence: float =
 
 
 class _Differences:
-    """All differences of a new value and an old one, in order; thousands of runs have millions, most never computed.
-
-    Each step counts the differences below one that lies about in the middle of those still possible, by bisection in
-    the sorted new values.
-    """
+    """Finds the k-th smallest new-minus-old difference by bisection, without computing millions of pairs."""
 
     def __init__(self, old: Sequence[float], new: Sequence[float]) -> None:
         # whole numbers, because sums of floats are rounded
@@ -190,7 +162,6 @@ class _Differences:
         self._old, self._new = ([above * (self._unit // below) for above, below in side] for side in ratios)
 
     def at(self, place: int) -> float:
-        """The difference at this place, from 0."""
         old, new = self._old, self._new
         # for each old value, the part of the new ones with which it may form the difference
         first, end = [0] * len(old), [len(new)] * len(old)
@@ -214,12 +185,8 @@ class _Differences:
 
 
 def rank_sum_p(old: Sequence[float], new: Sequence[float]) -> float:
-    """The two-sided p of Mann and Whitney: twice the smaller tail, at most 1.
-
-    Up to 50 values it is exact, with ties too: of all ways to choose which values are the old ones, the share with a
-    rank sum as extreme, equal values sharing their mean rank. Beyond, the normal distribution with the variance that
-    ties leave and a correction of one half for continuity.
-    """
+    """Return Mann-Whitney's two-sided p: exact, with ties, up to 50 values, else normal with tie and continuity
+    correction."""
     count, other = len(old), len(new)
     ranks = _double_ranks([*old, *new])
     found = sum(ranks[:count])
@@ -239,7 +206,7 @@ def rank_sum_p(old: Sequence[float], new: Sequence[float]) -> float:
 
 
 def _double_ranks(values: Sequence[float]) -> list[int]:
-    """Twice the rank of each value from 1, equal ones sharing their mean rank: whole numbers."""
+    """Return twice each value's 1-based rank, so that the mean ranks of ties are integers."""
     ordered = sorted(values)
     below: dict[float, int] = {}
     for place, value in enumerate(ordered):
@@ -250,9 +217,9 @@ def _double_ranks(values: Sequence[float]) -> list[int]:
 
 @lru_cache(maxsize=512)
 def _rank_sums(ranks: tuple[int, ...], chosen: int) -> tuple[list[int], list[int]]:
-    """The sums that ``chosen`` of these ranks can have, ascending, and how many choices do not exceed each.
+    """Return the possible sums of ``chosen`` ranks, ascending, and their cumulative counts.
 
-    The counts are the coefficients of a polynomial, kept as the digits of one great number: a rank more shifts it.
+    The counts are polynomial coefficients, packed as the digits of one large integer.
     """
     width = math.comb(len(ranks), chosen).bit_length() + 1
     counts = [1] + [0] * chosen
@@ -269,7 +236,7 @@ def _rank_sums(ranks: tuple[int, ...], chosen: int) -> tuple[list[int], list[int
 
 @lru_cache(maxsize=512)
 def _interval_rank(count: int, other: int, confidence: float) -> int:
-    """The k of `mann_whitney`'s interval; 0 where even the outermost differences are not sure enough."""
+    """Return k such that the k-th smallest and largest differences bound the interval; 0 with too few values."""
     tail = (1 - confidence) / 2
     if count + other > _EXACT_UP_TO:
         spread = math.sqrt(count * other * (count + other + 1) / 12)

@@ -1,1 +1,1 @@
-"""Kept runs: a folder for each under ``runs/`` of the output folder, and an index that can be rebuilt."""
+"""The run history: one folder per saved run under ``runs/`` in the output folder."""

@@ -1,5 +1,4 @@
-"""Facts about machine and program for the manifests of runs; collected once before the first run, because that takes
-time."""
+"""Collects machine, version and process details for run manifests, once, since that takes about 10 ms."""
 
 from __future__ import annotations
 
@@ -17,7 +16,7 @@ from confman_tui.results.store.manifest import Machine
 
 @dataclass(frozen=True, slots=True)
 class Circumstances:
-    """The facts that are the same for all runs of one program."""
+    """The manifest details that are the same for all runs of one process."""
 
     versions: dict[str, str]
     machine: Machine
@@ -29,7 +28,6 @@ class Circumstances:
 
 
 def circumstances_here() -> Circumstances:
-    """Look them up: some 10 ms of reading small files."""
     commit, branch = commit_of(Path())
     return Circumstances(
         versions=packages_of(versions()),
@@ -42,12 +40,11 @@ def circumstances_here() -> Circumstances:
 
 
 def packages_of(versions: Mapping[str, str]) -> dict[str, str]:
-    """The versions of packages alone, of those that results files name."""
+    """Return the versions without those of Python and the platform."""
     return {name: version for name, version in versions.items() if name not in ("python", "platform")}
 
 
 def machine_of(found: Mapping[str, Any], versions: Mapping[str, str]) -> Machine:
-    """The machine as results files describe it (`confman_tui.results.files.environment`)."""
     return Machine(
         cores=found["cpu_usable"] or found["cpu_count"],
         model=found["cpu_model"],

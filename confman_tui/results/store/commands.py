@@ -1,4 +1,4 @@
-"""``confman-tui runs``: lists the kept runs, shows, labels and removes them."""
+"""``confman-tui runs``: lists, shows, labels and removes saved runs."""
 
 from __future__ import annotations
 
@@ -15,11 +15,7 @@ from confman_tui.settings.values import closest, label
 
 
 def run_runs(settings: Settings) -> tuple[str, int]:
-    """Returns the command's text and its exit code.
-
-    Raises:
-        UsageError: a word is wrong, no run or several fit an id, or a file can't be read or written.
-    """
+    """Return the text for stdout and the exit code. Raises UsageError."""
     verb, *words = settings.words or ("list",)
     commands = {"list": _list, "show": _show, "label": _label, "rm": _rm, "prune": _prune}
     if verb not in commands:
@@ -95,7 +91,7 @@ def _prune(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[s
 
 
 def _agreed(settings: Settings, ids: Sequence[str]) -> bool:
-    """Whether the user confirms the removal: by an answer on a terminal, otherwise by ``--yes``."""
+    """Prompt on a terminal; elsewhere ``--yes`` is required, or UsageError is raised."""
     if settings.yes:
         return True
     if not (sys.stdin.isatty() and sys.stderr.isatty()):

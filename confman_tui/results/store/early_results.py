@@ -1,4 +1,4 @@
-"""Gives the results of version 0.1.0, which kept only the latest of each scenario, folders of their own."""
+"""Migrates results of version 0.1.0, which saved only the latest run of each scenario, into run folders."""
 
 from __future__ import annotations
 
@@ -31,11 +31,9 @@ _RUN_ID = "run_id"
 
 
 def take_in(output_dir: Path) -> Iterator[str]:
-    """Copy each such result into a folder under ``runs/``. The files stay where they are, and then name that folder, so
-    that a run that is removed later does not come back.
+    """Copy each 0.1.0 result into ``runs/``, yielding a sentence per failure.
 
-    Yields:
-        A sentence for each that can't be read or copied.
+    The original file stays and gets the run's ID, so that a run that is removed later does not come back.
     """
     for path in sorted(output_dir.glob("[!.]*.json")):
         if not path.name.endswith(("_summary.json", *_SERIES)):
@@ -121,7 +119,7 @@ def _of_series(series: Series) -> Manifest:
 
 
 def _upgraded_drill(path: Path, load: ScenarioResult) -> DrillEnded:
-    """Write the elections of a drill's load into its rounds, which had only some figures of them."""
+    """Complete the rounds in a 0.1.0 drill file with the elections of the drill's load."""
     document = read_json(path, "drill")
     for row in document["rounds"]:
         found = [one for one in load.elections if one.fault is not None and one.term_before == row["term_before"]]

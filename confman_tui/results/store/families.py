@@ -31,12 +31,11 @@ def folded_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
 
 
 def steps_text(series: Manifest, count: int) -> str:
-    """``23 trials``, ``1 step``."""
     return f"{count:,} {'trial' if series.objective else 'step'}{'s' * (count != 1)}"
 
 
 def step_value(step: Manifest, series: Manifest) -> str:
-    """Return what sets a step apart from the others of its series; empty if its name says it, as with users."""
+    """Return the value that distinguishes a step in its series; empty if its name shows it, as with users."""
     if series.kind == "sweep":
         return f"{step.entries_before or 0:,} keys"
     if series.scenario == f"{series.of_scenario}-{SeriesKind.PAYLOAD}":
@@ -45,16 +44,15 @@ def step_value(step: Manifest, series: Manifest) -> str:
 
 
 def distinct(runs: Iterable[Manifest]) -> list[Manifest]:
-    """The runs without those whose folder is a copy of another's; a copy has the longer name."""
+    """Drop runs whose folder is a copy of another's; the copy has the longer name."""
     longest_first = sorted(runs, key=lambda run: (len(run.id), run.id), reverse=True)
     return list({run.origin: run for run in longest_first}.values())
 
 
 class Families:
-    """The kept runs by the group of repeats and by the series or sweep that they belong to."""
+    """An index of saved runs by repeat group and by parent series. Copies count once."""
 
     def __init__(self, runs: Iterable[Manifest]) -> None:
-        """``runs``: all that are kept, in any order; copies count once."""
         self._repeats: defaultdict[str, list[Manifest]] = defaultdict(list)
         self._steps: defaultdict[str, list[Manifest]] = defaultdict(list)
         for one in sorted(distinct(runs), key=lambda run: (run.started, run.id)):
@@ -64,9 +62,8 @@ class Families:
                 self._steps[one.parent].append(one)
 
     def together(self, run: Manifest) -> list[Manifest]:
-        """The run and its repeats (``--repeat``), in order."""
+        """Return the run and its repeats (``--repeat``), in order."""
         return sorted(self._repeats.get(run.group, [run]), key=lambda one: one.repeat)
 
     def steps(self, run: Manifest) -> list[Manifest]:
-        """The steps of a series or sweep, in order; empty for other runs."""
         return list(self._steps.get(run.id, ()))

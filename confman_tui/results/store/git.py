@@ -1,7 +1,4 @@
-"""Finds the commit of a folder's repository by reading git's own files, since git may be missing or slow to start.
-
-gitrepository-layout(5) says where they are.
-"""
+"""Finds the current commit by reading git's files (gitrepository-layout(5)), since git may be missing or slow."""
 
 from __future__ import annotations
 
@@ -14,7 +11,7 @@ _ID = r"[0-9a-f]{40}|[0-9a-f]{64}"
 
 
 def commit_of(folder: Path) -> tuple[str, str]:
-    """The id of the checked-out commit and the name of its branch; empty without a repository, commit or branch."""
+    """Return (commit, branch); either is empty if there is none."""
     try:
         here = folder.absolute()
         for above in (here, *here.parents):
@@ -26,7 +23,7 @@ def commit_of(folder: Path) -> tuple[str, str]:
 
 
 def _git_folder(path: Path) -> Path | None:
-    """``.git`` is a folder or, in a worktree and in a submodule, a file that says where it is."""
+    """Resolve ``.git``, which in a worktree or submodule is a file that points to the folder."""
     if path.is_dir():
         return path if (path / "HEAD").is_file() else None
     if not path.is_file():

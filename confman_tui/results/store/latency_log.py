@@ -1,7 +1,6 @@
-"""``read.hlog`` and ``write.hlog`` of a kept run: a histogram a second in HdrHistogram's log format (version 1.2).
+"""Writes a run's ``read.hlog`` and ``write.hlog``: a histogram per second in HdrHistogram's log format 1.2.
 
-Any HdrHistogram tool opens them. Values are µs; the interval's maximum in a line is ms. Times of lines are seconds from
-the run's start, which a comment names. A second without a successful request of that kind has an empty histogram.
+Values are µs, each line's maximum is ms, and times are seconds from the run's start. Idle seconds are written too.
 """
 
 from __future__ import annotations
@@ -20,13 +19,12 @@ _US_PER_MS = 1000.0
 
 
 class LatencyLog:
-    """One such file, each line flushed at once. After the first error the rest is dropped, and `trouble` says why."""
+    """Writes one log, flushing each line. After an error, later lines are dropped and `trouble` says why."""
 
     def __init__(self, path: Path, started: float) -> None:
-        """Begin the file; ``started``: the run's start, in seconds since the epoch."""
         self.path = path
         self.trouble = ""
-        """Why the file is not complete; empty while all is well."""
+        """The write error; empty if there was none."""
         self._started = started
         self._stream: TextIO | None = None
         try:
@@ -47,7 +45,7 @@ class LatencyLog:
         stream.flush()
 
     def second(self, start: float, end: float, latencies: Mapping[int, int]) -> None:
-        """Append the successful requests of [start, end): how many took each number of µs."""
+        """Append the successful requests of [start, end), given as counts by latency in µs."""
         stream = self._stream
         if stream is None:
             return
@@ -62,7 +60,6 @@ class LatencyLog:
             self._give_up(error)
 
     def close(self) -> None:
-        """End the file."""
         stream, self._stream = self._stream, None
         try:
             if stream is not None:

@@ -1,4 +1,4 @@
-"""Shows kept runs as text: their list, and the details of one."""
+"""Formats the list of saved runs, and the details of one run, as text or JSON."""
 
 from __future__ import annotations
 
@@ -35,11 +35,10 @@ FIGURES: dict[str, tuple[str, Callable[[Any], str]]] = {
     "downtime": ("longest_without_writes_s", seconds),
     "lost": ("lost", count),
 }
-"""The columns of figures in every list of runs, by title: the field of `Figures`, and how it is written."""
+"""The `ManifestMetrics` field and its formatter, by column title."""
 
 
 def list_runs(store: RunStore, settings: Settings) -> str:
-    """The list of the runs chosen by the flags, as a table or, with ``--json``, as a document."""
     runs = store.runs(settings.scenario_names, settings.since, settings.label)
     if settings.json:
         document: dict[str, Any] = {"runs": [msgspec.to_builtins(one) for one in runs]}
@@ -55,7 +54,7 @@ def list_runs(store: RunStore, settings: Settings) -> str:
 
 
 def _listed(runs: Sequence[Manifest]) -> list[str]:
-    """A row for each run, and one for a series with all its steps."""
+    """Return a row per run, with a series and its steps folded into one row."""
     folded = folded_steps(runs)
     hidden = {step.id for steps in folded.values() for step in steps}
     rows = [run for run in runs if run.id not in hidden]
@@ -67,14 +66,13 @@ def _listed(runs: Sequence[Manifest]) -> list[str]:
 def _table_lines(
     runs: Sequence[Manifest], texts: tuple[str, ...], rows: Iterable[tuple[str, ...]], notes: Mapping[str, str]
 ) -> list[str]:
-    """Ids are never cut, since they are meant to be copied. ``notes``: what follows the verdict, by id."""
+    """Format the rows without cutting IDs, which users copy. ``notes`` follow the verdict, by run ID."""
     lines = Table("", (*texts, *FIGURES), list(rows), texts=len(texts)).lines(sys.maxsize)
     verdicts = ("verdict", *(one_line(state_of(run), 60) + notes.get(run.id, "") for run in runs))
     return [f"{line}  {verdict}" for line, verdict in zip(lines, verdicts, strict=True)]
 
 
 def steps_listed(series: Manifest, steps: Sequence[Manifest]) -> str:
-    """Return the saved steps of a series as a table with their ids."""
     rows = ((one_line(one.id, 200), step_value(one, series), *_row(one)[3:]) for one in steps)
     return "\n".join(_table_lines(steps, ("trial" if series.objective else "step", "at"), rows, {}))
 
@@ -85,7 +83,7 @@ def _row(run: Manifest) -> tuple[str, ...]:
 
 
 def state_of(run: Manifest) -> str:
-    """Its state with the first reason, or why it has none: ``passed``, ``failed: writes lost``, ``in progress``."""
+    """Return a text such as ``passed``, ``failed: writes lost`` or ``in progress``."""
     figures = run.figures
     if figures.state == State.OVER_LIMIT:
         return figures.state
@@ -95,7 +93,6 @@ def state_of(run: Manifest) -> str:
 
 
 def shown(run: StoredRun) -> str:
-    """The details of one run: how it was measured, its table, its files."""
     table = _table(open_run(run))
     return "\n".join([kept_table(run).text(), *(["", table] if table else [])])
 
@@ -109,7 +106,6 @@ def _table(run: OpenedRun) -> str:
 
 
 def shown_as_json(run: StoredRun) -> str:
-    """The same as a document: the manifest, and the result, drill or series that belongs to it."""
     document: dict[str, Any] = {"run": msgspec.to_builtins(run.manifest), "folder": str(run.folder)}
     try:
         result, series = run.result(), run.series()
@@ -122,7 +118,6 @@ def shown_as_json(run: StoredRun) -> str:
 
 
 def kept_table(run: StoredRun) -> Table:
-    """When, where and how a run was measured."""
     one = run.manifest
     load = f"{one.rate:g} requests/s" if one.rate is not None else f"{one.users} users" if one.users else ""
     machine, cluster = one.machine, one.cluster

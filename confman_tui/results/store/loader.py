@@ -1,4 +1,4 @@
-"""Loads a saved run for the TUI, reports and `runs show`. A file that can't be read only costs its own part."""
+"""Loads a saved run for the TUI, reports and `runs show`, skipping unreadable files."""
 
 from __future__ import annotations
 

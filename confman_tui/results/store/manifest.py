@@ -1,7 +1,4 @@
-"""``run.json`` of a kept run: what was measured and how, and the figures for the list of runs.
-
-It contains everything that the list needs, and everything that decides whether two runs are comparable.
-"""
+"""A saved run's ``run.json``: everything needed to list the run and to decide whether two runs are comparable."""
 
 from __future__ import annotations
 
@@ -23,12 +20,12 @@ Kind = Literal["scenario", "step", "series", "drill", "sweep", "watch"]
 
 
 class Watch(msgspec.Struct, frozen=True, kw_only=True):
-    """The watch's intervals, and its additional load."""
+    """The polling intervals of a run, and the load that monitoring added."""
 
     poll_s: float
     """Seconds between two health polls of a node while all is well."""
     alert_s: float
-    """The same in trouble."""
+    """Seconds between health polls during an incident."""
     probe_s: float | None
     """Longest time without a write before a probe write, in seconds; 0: no probe; None: as needed."""
     polls: int | None = None
@@ -41,12 +38,12 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     """The machine that made the load."""
 
     cores: int | None = None
-    """Usable by the program."""
+    """The cores that this program may use."""
     model: str = ""
-    """Of the processor."""
+    """The processor model."""
     memory_bytes: int | None = None
     kernel: str = ""
-    """System and its release."""
+    """The operating system and its release."""
     python: str = ""
 
 
@@ -57,7 +54,6 @@ class Cluster(msgspec.Struct, frozen=True, kw_only=True):
     """Base URLs."""
     entry: str = ""
     demo: bool = False
-    """Whether it is the demo cluster."""
     fsync: bool | None = None
     """Whether the demo cluster waited for its disks; None on any other."""
     election_timeout_ms: tuple[int, int] | None = None
@@ -71,20 +67,20 @@ class Cluster(msgspec.Struct, frozen=True, kw_only=True):
     server_version: str = ""
     """Version of the server; empty if it does not report one."""
     system: str = "Confman"
-    """What the nodes are. Runs that don't say it are Confman's."""
+    """The system under test; Confman for runs that don't name one."""
     consistency: str = ""
-    """What reads asked for; empty where the nodes decide."""
+    """The requested read consistency; empty where the nodes decide."""
     context: str = ""
-    """Its name in the settings file (``--context``)."""
+    """The cluster's name in the settings file (``--context``)."""
 
     @property
     def name(self) -> str:
-        """For lists of runs: ``demo``, its context, or its first endpoint."""
+        """The name in run lists: ``demo``, the context, or the first endpoint."""
         return "demo" if self.demo else self.context or min(self.nodes, default="").partition("://")[2]
 
 
 class Figures(msgspec.Struct, frozen=True, kw_only=True):
-    """The headline figures; None if the run has no such figure."""
+    """The headline metrics of a run; None where the run has no such value."""
 
     requests: int | None = None
     failed: int | None = None
@@ -94,37 +90,34 @@ class Figures(msgspec.Struct, frozen=True, kw_only=True):
     p99_us: int | None = None
     elections: int | None = None
     longest_without_writes_s: float | None = None
-    """Of the elections that were measured."""
+    """The longest write downtime."""
     client_stall_s: float | None = None
     lost: int | None = None
-    """Acknowledged writes; None where nothing was read back."""
+    """Acknowledged writes that were lost; None if nothing was read back."""
     verdict: str = ""
     """The most important reason in a few words; ``ok`` if the run passed."""
     state: str = ""
     """``passed``, ``failed``, ``marked`` or ``not judged`` (`confman_tui.results.verdict`); empty until the end."""
     exit_code: int | None = None
-    """The exit code that follows by itself."""
     reasons: tuple[str, ...] = ()
-    """All reasons, each in a few words, in order of weight."""
+    """All reasons, each in a few words, most severe first."""
 
 
 class Manifest(msgspec.Struct, frozen=True, kw_only=True):
-    """A kept run. Times are seconds since the epoch unless a name says otherwise."""
+    """The description of a saved run. Times are seconds since the epoch unless a name says otherwise."""
 
     id: str
-    """The name of its folder."""
     kind: Kind
     started: float
     schema_version: int = SCHEMA_VERSION
     scenario: str = ""
-    """Name of what ran, with its users: ``write-10u``; of a series or a sweep that of its files."""
+    """The scenario with its users (``write-10u``); for a series or sweep, the stem of its files."""
     of_scenario: str = ""
-    """Its name in the catalogue."""
+    """The scenario's name in the catalogue."""
     tier: str = ""
     label: str = ""
-    """The user's label; may be empty."""
     complete: bool = False
-    """Whether the run was recorded to its end; False: it is still in progress, or the program was killed."""
+    """False while the run is in progress, or if the program was killed."""
     ended: float | None = None
     stopped_early: bool = False
     users: int | None = None
@@ -140,7 +133,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     reads: str | None = None
     """How reads were spread over the nodes (``--reads``); None: it only writes."""
     writes: str | None = None
-    """Likewise its writes (``--writes``); None: it only reads, or an early version kept it."""
+    """How writes were routed (``--writes``); None for a read-only run or an early version."""
     routing: str = "healthy"
     keepalive_s: float | None = None
     """None with the default routing, which has none."""
@@ -148,7 +141,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     workers: int = 0
     """Number of worker processes; 0: the program itself made the load."""
     entries_before: int | None = None
-    """Entries on the cluster before it."""
+    """Keys in the cluster before the run."""
     request_timeout_s: float | None = None
     poll_timeout_s: float | None = None
     faults: str = ""
@@ -157,7 +150,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """What a capacity search demanded, in words; empty for any other run."""
     watch: Watch | None = None
     versions: dict[str, str] = {}
-    """Versions of the program and of packages that may affect the figures."""
+    """Versions of the program and of packages that may affect the results."""
     machine: Machine = Machine()
     cluster: Cluster = Cluster()
     git_commit: str = ""
@@ -168,39 +161,31 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     repeat: int = 1
     """Its number among the repeated runs (``--repeat``), from 1."""
     repeats: int = 1
-    """Number of requested repeats."""
     group: str = ""
     """Id of the first of the repeated runs; empty where it ran once."""
     writer_pid: int | None = None
-    """Id of the process that writes it."""
     writer_started: float | None = None
-    """When that process was started, by the system."""
+    """The start time of the writing process, to detect a reused PID."""
     figures: Figures = Figures()
 
     @property
     def origin(self) -> tuple[str, str, float, int | None]:
-        """The same for a run and for copies of its folder, and for no other run."""
+        """An identity that a run shares only with copies of its folder."""
         return self.kind, self.scenario, self.started, self.writer_pid
 
     @property
     def newer(self) -> bool:
-        """Whether a newer version of the program wrote it, so that some of it may not be shown."""
+        """Whether a newer version wrote the manifest, so that some fields may not be shown."""
         return self.schema_version > SCHEMA_VERSION
 
 
 def write_manifest(folder: Path, manifest: Manifest) -> None:
-    """Write ``run.json``, or leave the earlier one; raises ResultsError when it can't be written."""
+    """Replace ``run.json`` atomically. Raises ResultsError."""
     write_json(folder / FILE_NAME, to_json(manifest))
 
 
 def read_manifest(folder: Path) -> Manifest:
-    """Read the manifest of the run in this folder. Its id is always the folder's name.
-
-    Unknown fields of a newer version are ignored.
-
-    Raises:
-        ResultsError: the file can't be read or is no such thing; names the file.
-    """
+    """Read a run's manifest, with the folder's name as its ID and without unknown fields. Raises ResultsError."""
     path = folder / FILE_NAME
     try:
         document = read_json(path, "run")
@@ -223,7 +208,7 @@ def manifest_from(document: dict[str, Any]) -> Manifest:
 
 
 def corrected(manifest: Manifest) -> Manifest:
-    """Release 0.2.0 saved a drill without a checked round as one in which no request succeeded."""
+    """Correct 0.2.0's reason for a drill without a checked round, which it saved as "no request succeeded"."""
     figures = manifest.figures
     if manifest.kind != "drill" or NO_SUCCESS not in figures.reasons:
         return manifest
@@ -233,7 +218,6 @@ def corrected(manifest: Manifest) -> Manifest:
 
 
 def _understood(document: dict[str, Any]) -> dict[str, Any]:
-    """The known fields of a newer version's manifest."""
     kept = {}
     for field in msgspec.structs.fields(Manifest):
         if field.name in document:

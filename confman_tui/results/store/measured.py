@@ -1,4 +1,4 @@
-"""What the manifest of a kept run says of its result: the figures and the verdict."""
+"""Derives a manifest's metrics and verdict from a run's result."""
 
 from __future__ import annotations
 
@@ -11,12 +11,11 @@ from confman_tui.results.verdict import Verdict, verdict_of, word_of
 
 
 def judged(ended: ScenarioResult | DrillEnded | Series) -> dict[str, Any]:
-    """The fields of `manifest.Figures` that say how a run ended."""
+    """Return the fields of `ManifestMetrics` that hold the result's verdict."""
     return fields_of(verdict_of(ended))
 
 
 def fields_of(verdict: Verdict) -> dict[str, Any]:
-    """The same for a verdict."""
     return {
         "verdict": verdict.why or "ok",
         "state": str(verdict.state),
@@ -26,7 +25,6 @@ def fields_of(verdict: Verdict) -> dict[str, Any]:
 
 
 def measured(result: ScenarioResult) -> dict[str, Any]:
-    """The manifest's fields from the result of a scenario's run."""
     outcome = result.outcome
     found: dict[str, Any] = {
         "ended": outcome.ended,
@@ -51,7 +49,6 @@ def _watch(use: WatchUse) -> Watch:
 
 
 def figures_of(result: ScenarioResult) -> Figures:
-    """The headline figures of a scenario's run."""
     outcome, verification = result.outcome, result.verification
     return Figures(
         requests=outcome.requests,
@@ -68,8 +65,7 @@ def figures_of(result: ScenarioResult) -> Figures:
 
 
 def series_figures(series: Series) -> Figures:
-    """The headline figures of a series: only sums over its steps, since throughput and latencies belong to the
-    steps. A capacity search has those of the rate that it found."""
+    """Return totals over the steps. Only a capacity search has throughput and latency, those of the rate it found."""
     results = [result for point in series.points for result in point.results]
     verified = [one.verification for one in results if one.verification is not None and one.verification.judged]
     found = series.capacity

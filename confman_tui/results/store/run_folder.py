@@ -1,4 +1,4 @@
-"""Creates and fills the folder of one kept run."""
+"""Creates and updates the folder of one saved run."""
 
 from __future__ import annotations
 
@@ -14,15 +14,12 @@ from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.results.store.manifest import Manifest, read_manifest, write_manifest
 
 RUNS = "runs"
-"""The folder of all kept runs, in the output folder."""
 EVENTS = "events.ndjson.gz"
-"""The file of a run that is replayed."""
 _MOST_ALIKE = 10_000
-"""Most runs of one scenario that may begin in the same second, including those of other programs."""
 
 
 def id_for(started: float, scenario: str, tier: str = "") -> str:
-    """A run's id, if it is still free: ``2026-11-24T13.30.09-write-10u-small``, in local time."""
+    """Return the preferred run ID, such as ``2026-11-24T13.30.09-write-10u-small``, in local time."""
     return "-".join(filter(None, (f"{datetime.fromtimestamp(started):%Y-%m-%dT%H.%M.%S}", scenario, tier)))
 
 
@@ -30,11 +27,7 @@ class RunFolder:
     """The folder with ``run.json`` and the other files of a run."""
 
     def __init__(self, output_dir: Path, manifest: Manifest) -> None:
-        """Create the folder. If another run has the manifest's id, it gets a new one.
-
-        Raises:
-            ResultsError: it can't be made.
-        """
+        """Create the folder, adding a suffix to the ID if it is taken. Raises ResultsError."""
         parent = output_dir / RUNS
         try:
             parent.mkdir(parents=True, exist_ok=True)
@@ -50,14 +43,10 @@ class RunFolder:
 
     @property
     def id(self) -> str:
-        """The run's id: the folder's name."""
         return self.path.name
 
     def update(self, **changes: Any) -> None:
-        """Change fields of the manifest; raises ResultsError when it can't be written, and the earlier one stays.
-
-        A label that the user set in the meantime is kept.
-        """
+        """Change manifest fields atomically, preserving a label that the user set meanwhile. Raises ResultsError."""
         with contextlib.suppress(ResultsError):
             changes = {"label": read_manifest(self.path).label, **changes}
         changed = msgspec.structs.replace(self.manifest, **changes)

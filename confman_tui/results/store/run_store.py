@@ -1,4 +1,4 @@
-"""The kept runs of an output folder: list, find, label, remove."""
+"""Lists, finds, labels and removes the saved runs of an output folder."""
 
 from __future__ import annotations
 
@@ -30,34 +30,25 @@ from confman_tui.results.store.run_folder import RUNS
 from confman_tui.results.verdict import OVERLOAD_CODES, State
 
 LATEST = "latest"
-"""The name of the newest run."""
 _CANDIDATES = 5
-"""Most runs named in the error if an id fits several."""
 
 
 @dataclass(frozen=True, slots=True)
 class StoredRun:
-    """A kept run, whose files are read on demand."""
+    """A saved run, whose files are read on demand. Reading a damaged file raises ResultsError."""
 
     manifest: Manifest
     folder: Path
 
     @property
     def id(self) -> str:
-        """The name of its folder."""
         return self.manifest.id
 
     def beside(self, manifests: Iterable[Manifest]) -> tuple[StoredRun, ...]:
-        """Return the runs of these manifests, whose folders are next to this run's."""
         return tuple(StoredRun(one, self.folder.parent / one.id) for one in manifests)
 
     def path(self, kind: str) -> Path:
-        """The file of that kind, such as ``timeline.csv``, ``summary.json``, ``events.ndjson.gz``, ``drill.json``; for
-        an incomplete run, as far as it was written.
-
-        Raises:
-            ResultsError: the run has no such file.
-        """
+        """Return the run's file of a kind such as ``timeline.csv``, even if partial. Raises ResultsError if missing."""
         names = _file_names(self.folder) or []
         for wanted in (kind, f"{kind}.part"):
             with contextlib.suppress(OSError):
@@ -68,30 +59,18 @@ class StoredRun:
         raise ResultsError(f"{self.folder} holds no {kind}")
 
     def result(self) -> ScenarioResult | None:
-        """Its result; for a drill, that of its load. None for a series or an incomplete run.
-
-        Raises:
-            ResultsError: the file is damaged.
-        """
+        """Read the result (for a drill, that of its load); None for a series or an incomplete run."""
         path = self.path_or_none("summary.json")
         is_trial = self.manifest.figures.state == State.OVER_LIMIT
         return None if path is None else replace(read_summary(path)[0], is_trial=is_trial)
 
     def drill(self) -> DrillEnded | None:
-        """Its rounds and verdict; None if it is not a drill or incomplete.
-
-        Raises:
-            ResultsError: the file is damaged.
-        """
+        """Read the drill; None for other or incomplete runs."""
         path = self.path_or_none("drill.json") if self.manifest.kind == "drill" else None
         return None if path is None else read_drill(path)
 
     def series(self) -> Series | None:
-        """Its steps; None if it is not a series or sweep, or incomplete.
-
-        Raises:
-            ResultsError: the file is damaged.
-        """
+        """Read the series or sweep; None for other or incomplete runs."""
         if self.manifest.kind not in SERIES_KINDS:
             return None
         for kind in (ending[1:] for ending in ENDINGS):
@@ -100,11 +79,7 @@ class StoredRun:
         return None
 
     def document(self, kind: str) -> Any:
-        """The content of one of its JSON files; None if there is no such file.
-
-        Raises:
-            ResultsError: the file is damaged.
-        """
+        """Parse one of the run's JSON files; None if it is missing."""
         path = self.path_or_none(kind)
         if path is None:
             return None
@@ -114,7 +89,6 @@ class StoredRun:
             raise error if isinstance(error, ResultsError) else ResultsError(f"{path} is broken") from error
 
     def path_or_none(self, kind: str) -> Path | None:
-        """Like `path`, but None if the run has no such file."""
         try:
             return self.path(kind)
         except ResultsError:
@@ -122,11 +96,9 @@ class StoredRun:
 
 
 def read_judged(folder: Path) -> Manifest:
-    """The manifest of the run in this folder. If an early version wrote it, without a state, the verdict follows from
-    the run's result. Releases up to 0.3.0 saved a trial over the limit and a run stopped in its warm-up as failed.
+    """Read a manifest, correcting the verdicts of older releases. Raises ResultsError.
 
-    Raises:
-        ResultsError: it can't be read.
+    Early versions saved no state; up to 0.3.0, over-limit trials and runs stopped in warm-up were saved as failed.
     """
     manifest = read_manifest(folder)
     figures = manifest.figures
@@ -155,7 +127,7 @@ def _is_trial(step: Manifest, folder: Path) -> bool:
 
 @dataclass(slots=True)
 class RunStore:
-    """The kept runs under ``output_dir``. Keeps no files open, so that any thread and other programs may use them."""
+    """The saved runs under ``output_dir``. Holds no files open, so any thread or other process may use them."""
 
     output_dir: Path
     problems: tuple[str, ...] = ()
@@ -165,21 +137,14 @@ class RunStore:
 
     @property
     def folder(self) -> Path:
-        """The folder of all run folders."""
         return self.output_dir / RUNS
 
     def runs(
         self, scenario: str | Sequence[str] | None = None, since: float | None = None, label: str | None = None
     ) -> tuple[Manifest, ...]:
-        """All matching runs, newest first.
+        """Return the matching runs, newest first. Raises ResultsError if the output folder can't be read.
 
-        Args:
-            scenario: the scenario's name, with or without its users; of several names, one must match.
-            since: only runs that began at this time or later (seconds since the epoch).
-            label: only runs with this label.
-
-        Raises:
-            ResultsError: there is no such output folder, or it can't be read.
+        ``scenario`` matches names with or without the user count; ``since`` is in seconds since the epoch.
         """
         names = (scenario,) if isinstance(scenario, str) else tuple(scenario or ())
         fitting = [
@@ -204,13 +169,9 @@ class RunStore:
         return manifests
 
     def find(self, text: str) -> StoredRun:
-        """The run with this id or in this directory; ``latest`` is the newest run, or the series whose step that is.
+        """Find a run by directory, by a unique part of its ID, or as ``latest``. Raises UsageError.
 
-        An id may be shortened to its beginning or to any other part, as long as that is unique.
-
-        Raises:
-            UsageError: no run or several match; names them.
-            ResultsError: the folder can't be read.
+        If the latest run is a step, its series is returned.
         """
         return _in_directory(text) or self._find_among(self.runs(), text)
 
@@ -237,44 +198,29 @@ class RunStore:
         return StoredRun(manifest, self.folder / manifest.id)
 
     def labelled(self, label: str) -> tuple[StoredRun, ...]:
-        """The runs with this label, newest first and without copies; may be empty."""
+        """Return the runs with this label, newest first and without copies."""
         return tuple(self._stored(one) for one in sorted(distinct(self.runs(label=label)), key=_age, reverse=True))
 
     def together(self, run: StoredRun) -> tuple[StoredRun, ...]:
-        """The run and its repeats (``--repeat``), in order."""
+        """Return the run and its repeats (``--repeat``), in order."""
         return run.beside(families_in(run.folder.parent).together(run.manifest)) if run.manifest.group else (run,)
 
     def steps(self, run: StoredRun) -> tuple[StoredRun, ...]:
-        """The steps of a series or sweep, in order; empty for other runs."""
         return (
             run.beside(families_in(run.folder.parent).steps(run.manifest)) if run.manifest.kind in SERIES_KINDS else ()
         )
 
     def label(self, id: str, text: str) -> None:
-        """Set the run's label; an empty text removes it.
-
-        Raises:
-            UsageError: no run, or several, fit the id.
-            ResultsError: it can't be written.
-        """
+        """Set the run's label, or remove it if ``text`` is empty. Raises UsageError."""
         run = self.find(id)
         write_manifest(run.folder, msgspec.structs.replace(read_manifest(run.folder), label=text))
 
     def remove(self, ids: Iterable[str]) -> tuple[str, ...]:
-        """Remove runs permanently, with the steps of a series; returns the removed ids.
-
-        Raises:
-            UsageError: an id fits none or several, or the run is under way; nothing is removed then.
-            ResultsError:  a run can't be removed; the following ones stay.
-        """
+        """Delete the runs that `select_for_removal` gives, and return their IDs."""
         return remove_runs(self.chosen(ids))
 
     def chosen(self, ids: Iterable[str]) -> tuple[StoredRun, ...]:
-        """The runs of these ids that may be removed, each once, with the steps of a series.
-
-        Raises:
-            UsageError: an id fits none or several, or the run is under way.
-        """
+        """Return the runs with their series steps. Raises UsageError for an unknown, ambiguous or running one."""
         found: dict[str, StoredRun] = {}
         runs = cache(self.runs)
         for text in ids:
@@ -289,8 +235,7 @@ class RunStore:
         return tuple(found.values())
 
     def beyond(self, keep: int) -> tuple[Manifest, ...]:
-        """All runs except the ``keep`` newest ones and those in progress. Steps stay or go with their series, and are
-        not counted."""
+        """Return all but the ``keep`` newest runs and those in progress. Steps go with their series and don't count."""
         runs = self.runs()
         known = {one.id for one in runs}
         alone = [one for one in runs if one.parent not in known]
@@ -298,11 +243,7 @@ class RunStore:
         return tuple(one for one in runs if not ({one.id, one.parent} & staying or is_under_way(one)))
 
     def prune(self, keep: int) -> tuple[str, ...]:
-        """Remove all runs except the ``keep`` newest ones (see `beyond`); returns the removed ids.
-
-        Raises:
-            ResultsError:  a run can't be removed; the following ones stay.
-        """
+        """Delete the `prunable` runs and return their IDs. Raises ResultsError at the first failure."""
         return remove_runs([self._stored(one) for one in self.beyond(keep)])
 
 
@@ -382,7 +323,7 @@ def _remove(folder: Path) -> None:
 
 
 def is_under_way(run: Manifest) -> bool:
-    """Whether the program that writes the run is still running."""
+    """Return whether the process that writes the run is still alive."""
     if run.complete or run.writer_pid is None:
         return False
     try:

@@ -30,7 +30,7 @@ class ResultWriter:
     report: Callable[[str], None]
     """Called with a sentence for each file that can't be written."""
     folder: RunFolder | None = None
-    """None if it could not be created: results are then only published."""
+    """None if the folder could not be created: results are then only published."""
 
     def save_scenario(self, result: ScenarioResult) -> None:
         """Save the result of one run, without its repeats. A drill is only complete with its rounds."""
@@ -43,8 +43,7 @@ class ResultWriter:
     def publish_scenario(self, result: ScenarioResult, step: str = "") -> ScenarioResult:
         """Publish a result with its repeats, and return it with the files' names.
 
-        ``step``: the stem of the files of a series' step. Only its lost writes are published, since the series' files
-        have the rest, and those of an ordinary run of the scenario must stay.
+        For a series ``step`` (a file stem), only lost writes are published, so that an ordinary run's files stay.
         """
         with self._reporting():
             if not step:

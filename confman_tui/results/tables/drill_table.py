@@ -1,4 +1,4 @@
-"""A drill as tables."""
+"""Formats a drill's rounds and recoveries as tables."""
 
 from __future__ import annotations
 
@@ -35,9 +35,7 @@ from confman_tui.results.verdict import bare_text, verdict_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS
 
 _STEPS = tuple(STEP_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s"))
-"""The titles of `SINCE_FAULT`."""
 _COSTS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
-"""What a round cost clients, by column title."""
 _STEPS_NOTE = (
     "seconds after the fault: leader loss detected, new leader elected, all nodes agreed on it, first write ok, "
     "throughput back at 90 %"
@@ -49,7 +47,7 @@ _RECOVERY_NOTES = (
 
 
 def drill_table(ended: DrillEnded) -> str:
-    """The rounds, the recoveries and the checks, as text of at most 100 columns."""
+    """Return the rounds, recoveries and checks as text of at most 100 columns."""
     tables = [table.text() for table in (rounds_table(ended.rounds), returns_table(ended.rounds)) if table]
     lines = finding_lines([ended])
     summaries = {finding.summary for finding in findings_of(ended)}
@@ -66,7 +64,7 @@ def drill_table(ended: DrillEnded) -> str:
 
 
 def rounds_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table:
-    """The rounds with their spread or, for a rolling restart, their total; in seconds."""
+    """Tabulate the rounds in seconds, with their spread or, for a rolling restart, their total."""
     table = (_rolling_table if any(one.rolling for one in rounds) else _election_table)(rounds, name)
     notes = [*(note for one in rounds for note in _notes(one, name)), *table.notes]
     if errors := [figures_of(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
@@ -153,7 +151,6 @@ def _notes(round_: DrillRound, name: Name) -> Iterator[str]:
 
 
 def returns_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table:
-    """How each round's node recovered, and what that cost."""
     rows = []
     for one in rounds:
         if one.back is not None or one.return_s is not None:

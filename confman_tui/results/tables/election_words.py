@@ -1,4 +1,4 @@
-"""Elections and all else that happened in a run, as tables and as lines below one."""
+"""Formats a run's elections and other incidents as tables and lines."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ STEPS = tuple((field, name) for field, name in STEP_NAMES.items() if field not i
 
 
 def term_words(election: Election, to: str = " to ") -> str:
-    """``6 to 7``; only the term, ``7``, if no node was elected."""
+    """Return ``6 to 7``, or only ``7`` if the leader stayed."""
     if election.term_after is None:
         return NOTHING
     if election.stalled:
@@ -41,15 +41,17 @@ def term_words(election: Election, to: str = " to ") -> str:
 
 
 def step_ends(election: Election) -> dict[int, float]:
-    """When each of `STEPS` that was seen ends in a picture, by its place, in seconds from the origin. A write can be
-    acknowledged before the next poll shows who took it: no step before it ends later."""
+    """Return the end of each observed step by its index in `STEPS`, in seconds from the election's origin.
+
+    Earlier steps are capped at the first write, which can be acknowledged before a poll shows the new leader.
+    """
     first = inf if election.first_write_s is None else election.first_write_s
     seen = [(place, end) for place, step in enumerate(STEPS) if (end := getattr(election, step[0])) is not None]
     return {place: end if STEPS[place] is STEPS[-1] else min(end, first) for place, end in seen}
 
 
 def short_cause(election: Election, name: Name = short_node) -> str:
-    """``kill :6100``; without a fault caused by this program ``:6100 gone``, ``spurious, :6100``, or ``:6100 lost``."""
+    """Return a label such as ``kill :6100``, ``:6100 gone`` or ``spurious, :6100``."""
     if election.fault is not None:
         return f"{election.fault.kind} {name(election.fault.node)}"
     if election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER, ElectionCause.PARTITION):
@@ -58,7 +60,7 @@ def short_cause(election: Election, name: Name = short_node) -> str:
 
 
 def election_lines(results: Sequence[ScenarioResult], *, if_none: bool = True) -> list[str]:
-    """The elections of all scenarios by cause, and what happened in each; ``if_none``: also if nothing did."""
+    """Return the election counts and each scenario's incidents; with ``if_none``, even if nothing happened."""
     held = [one for result in results for one in result.elections if not one.stalled]
     # Results of stock Locust (recognized by their unknown entries) have no elections.
     watched = any(result.entries_before >= 0 for result in results)
@@ -70,12 +72,10 @@ def election_lines(results: Sequence[ScenarioResult], *, if_none: bool = True) -
 
 
 def happened_table(happened: Sequence[Happening], began: float) -> Table:
-    """An account, in seconds from ``began``."""
     return Table.of_pairs("What happened", *((f"{one.at - began:.2f} s", one.text) for one in happened))
 
 
 def elections_table(elections: Sequence[Election], name: Name = short_node) -> Table:
-    """Each election's steps in seconds."""
     fields = {words: field for field, words in STEP_NAMES.items() if field != "detected_s"}
     rows = [
         (

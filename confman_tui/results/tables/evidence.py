@@ -11,12 +11,12 @@ _LEAST_AXIS = 12
 
 
 def lane_name(bar: Bar, name: Name = short_node) -> str:
-    """Who did it, with a node's URL shortened."""
+    """Return the client or node that a bar belongs to, with URLs shortened."""
     return one_line(name(bar.lane) if bar.lane.startswith(("http://", "https://")) else bar.lane, 24)
 
 
 def axis_lines(evidence: Evidence, width: int, name: Name = short_node) -> list[tuple[str, bool]]:
-    """A line for each bar, with whether it is a violation, and the axis below them."""
+    """Return (line, is violation) for each bar, followed by the time axis."""
     bars = evidence.bars
     if not bars:
         return []
@@ -36,7 +36,6 @@ def axis_lines(evidence: Evidence, width: int, name: Name = short_node) -> list[
 
 
 def evidence_table(finding: Finding) -> Table:
-    """A row for each bar, and the notes."""
     evidence = finding.evidence
     rows = [
         (lane_name(bar), bar.label + " ✖" * bar.violation, *map(evidence.time_text, (bar.start, bar.end)))

@@ -17,13 +17,11 @@ _TONES: dict[Status, Tone] = {Status.PASSED: "good", Status.FAILED: "bad"}
 
 
 def finding_line(finding: Finding, scenario: str = "") -> str:
-    """``durability passed: 0 lost (…)``."""
     return one_line(f"{finding.check}{f' of {scenario}' * bool(scenario)} {finding.status}: {finding.summary}", 600)
 
 
 def finding_lines(results: Sequence[Ended]) -> list[str]:
-    """One line per check, and the first evidence of a violation. Among several scenarios, one that fails a check or
-    leaves it open gets its own line."""
+    """Return a line per check, with evidence for violations. Of several scenarios, each that did not pass is named."""
     named = [one for one in results if isinstance(one, ScenarioResult) and len(results) > 1]
     bad = [(finding, one.name) for one in named for finding in findings_of(one) if finding.exit_code]
     lines = []
@@ -37,6 +35,5 @@ def finding_lines(results: Sequence[Ended]) -> list[str]:
 
 
 def findings_table(findings: Sequence[Finding]) -> Table:
-    """A row per check."""
     rows = [(f"{GLYPHS[one.status]} {one.check}", f"{one.status}: {one.summary}") for one in findings]
     return Table("Checks", (), rows, texts=2, tones=[_TONES.get(one.status, "warn") for one in findings])

@@ -20,7 +20,6 @@ SEVERITY_TONES: dict[Severity, Tone] = {
 
 
 def health_headline(health: ClusterHealth) -> str:
-    """``healthy: 3 of 3 voters up, tolerates 1 more failure``."""
     if health.state is Health.UNAVAILABLE:
         return f"{health.state}: {health.findings[0].text}"
     works = [member.works for member in health.members if member.voter]
@@ -36,7 +35,6 @@ def _size_unknown(health: ClusterHealth) -> bool:
 
 
 def tolerance_text(health: ClusterHealth) -> str:
-    """``tolerates 1 more failure``; an upper bound if some voters are not observed."""
     if _size_unknown(health):
         return "failure tolerance unknown"
     count = health.tolerates_at_most
@@ -44,7 +42,6 @@ def tolerance_text(health: ClusterHealth) -> str:
 
 
 def database_text(member: MemberHealth) -> str:
-    """``1.2 GB / 2 GB (60%)``; empty if the size is not reported."""
     if member.db_bytes is None:
         return ""
     quota = f" / {size_words(member.quota_bytes)} ({member.quota_share:.0%})" if member.quota_bytes else ""
@@ -52,7 +49,6 @@ def database_text(member: MemberHealth) -> str:
 
 
 def _checks_text(member: MemberHealth) -> str:
-    """``ok``, or the signs that are false."""
     failed = [sign for sign in SIGNS if getattr(member.evidence, sign) is False]
     return (
         f"failed: {', '.join(failed)}"
@@ -84,7 +80,7 @@ _COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
 
 
 def members_table(health: ClusterHealth, title: str = "") -> Table:
-    """One row per member, without the columns that no member reports."""
+    """Tabulate the members, without the columns that no member reports."""
     cells = {heading: [cell(member) for member in health.members] for heading, cell in _COLUMNS.items()}
     shown = {heading: column for heading, column in cells.items() if any(column)}
     return Table(
@@ -106,7 +102,6 @@ def _tone(member: MemberHealth, health: ClusterHealth) -> Tone:
 
 
 def findings_table(health: ClusterHealth) -> Table:
-    """Each current finding with what to do."""
     pairs = [(one.severity, f"{one.text}. {one.advice}", SEVERITY_TONES[one.severity]) for one in health.findings]
     if health.not_checked:
         pairs.append((Severity.INFO, f"not checked: {'; '.join(health.not_checked)}.", "plain"))
@@ -114,7 +109,7 @@ def findings_table(health: ClusterHealth) -> Table:
 
 
 def seen_findings_table(record: HealthRecord) -> Table:
-    """Every finding of a watch or run, with what to do about those that were not cleared."""
+    """Tabulate every health finding of a run, with advice for those that were not cleared."""
     seen = record.seen
     rows = [
         (

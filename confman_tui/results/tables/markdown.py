@@ -3,8 +3,7 @@
 from confman_tui.results.tables.model import Table
 
 _PLAIN = frozenset(" ,.;:/%()=+'\"?±µ·→–…✓✔✖◀-")
-"""Characters without a meaning in Markdown, besides letters and digits. ``://`` is escaped, so that no address becomes
-a link."""
+"""Characters besides letters and digits that need no escaping. ``://`` is escaped to prevent links."""
 
 
 def escaped(text: str) -> str:
@@ -16,7 +15,7 @@ def escaped(text: str) -> str:
 
 
 def as_markdown(table: Table) -> str:
-    """With its title and its notes. The last cell of a good or bad row is bold."""
+    """Render a table with its title and notes. The last cell of a good or bad row is bold."""
     heading = table.heading or ("", "")
     rows = [list(map(escaped, row)) for row in table.rows]
     for row, tone in zip(rows, table.tones, strict=False):

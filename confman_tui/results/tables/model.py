@@ -1,4 +1,4 @@
-"""A table as plain texts. The terminal, the screen, HTML and Markdown all render this one."""
+"""A table of plain texts, which the terminal, the TUI, HTML and Markdown all render."""
 
 from __future__ import annotations
 
@@ -13,12 +13,11 @@ WIDTH = 100
 
 Tone = Literal["good", "bad", "warn", "plain"]
 Pair = tuple[str, object] | tuple[str, object, Tone]
-"""A name with its value."""
 
 
 @dataclass(slots=True)
 class Table:
-    """A table with its heading; false if it has nothing to say. Control characters in its texts are replaced."""
+    """A table with heading and notes; false if it has no rows or notes. Control characters are replaced."""
 
     title: str
     heading: Sequence[str]
@@ -27,11 +26,11 @@ class Table:
     notes: Sequence[str] = ()
     """Sentences below it; empty ones are left out."""
     texts: int = 1
-    """Number of text columns at the left; the others are figures."""
+    """The number of left-aligned text columns; the remaining columns are numbers."""
     tones: Sequence[Tone] = ()
-    """Of the rows, if they differ; a word or glyph in the row shows the same."""
+    """One colour tone per row, if they differ; a word or glyph in the row must convey the same."""
     spare: Sequence[str] = ()
-    """Titles of the columns that give way where it is too wide, the first one first."""
+    """Titles of the columns that are dropped, in this order, if the table is too wide."""
 
     def __post_init__(self) -> None:
         self.title = one_line(self.title)
@@ -43,18 +42,18 @@ class Table:
 
     @classmethod
     def of_pairs(cls, title: str, *pairs: Pair, notes: Sequence[str] = ()) -> Table:
-        """Names with their values; those whose value is false are left out."""
+        """Build a table of names and values, omitting falsy values."""
         known = [pair for pair in pairs if pair[1]]
         tones: list[Tone] = [pair[2] if len(pair) == 3 else "plain" for pair in known]
         return cls(title, (), [(pair[0], str(pair[1])) for pair in known], notes, 2, tones)
 
     def first(self, most: int) -> Table:
-        """No more than this many rows and notes."""
+        """Return a copy with at most ``limit`` rows and notes."""
         cut = f"The first {most} of {len(self.rows):,} rows." * (len(self.rows) > most)
         return replace(self, rows=self.rows[:most], notes=(cut, *self.notes[:most]))
 
     def lines(self, width: int = WIDTH) -> list[str]:
-        """The heading and the rows in columns. Where they are too wide, spare ones go, then the first is cut."""
+        """Return aligned heading and rows. If too wide, optional columns are dropped, then the first column is cut."""
         rows = [row for row in (self.heading, *self.rows) if row and self.rows]
         widths = {place: max(map(len, column)) for place, column in enumerate(zip(*rows, strict=True))}
 
@@ -70,7 +69,7 @@ class Table:
         return ["  ".join(f"{one_line(row[at], widths[at]):{forms[at]}}" for at in widths).rstrip() for row in rows]
 
     def text(self, width: int = WIDTH) -> str:
-        """For a terminal or a log, with the notes."""
+        """Return the lines and notes for a terminal or log."""
         return "\n".join([*self.lines(width), *map(wrapped, self.notes)])
 
 

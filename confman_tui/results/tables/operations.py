@@ -13,8 +13,7 @@ _PUT_GET = {OperationKind.GET, OperationKind.PUT}
 
 
 def operations_table(result: ScenarioResult) -> Table:
-    """A row per operation, or per request name of a locustfile. Empty for the built-in scenarios that the
-    totals of reads and writes describe."""
+    """Tabulate each operation or locustfile request name; empty for plain built-in scenarios."""
     outcome = result.outcome
     if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _PUT_GET):
         return NO_TABLE
@@ -30,7 +29,6 @@ def operations_table(result: ScenarioResult) -> Table:
 
 
 def live_operations_table(sample: SecondSample | None) -> Table:
-    """The same for the last second of a run in progress."""
     if sample is None:
         return NO_TABLE
     operations = [(str(kind), sample.operations[kind]) for kind in OperationKind if kind in sample.operations]

@@ -13,7 +13,7 @@ from confman_tui.settings.scenarios import Scenario, by_name, names
 
 
 def peak_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """The highest throughput of successful reads and writes among the runs at full speed; then their ratio."""
+    """Describe the highest read and write throughput among unpaced runs, and their ratio."""
     unpaced = [one for one in results if one.rate is None and (known := _scenario(one)) and not known.wait_s[1]]
     lines = []
     for kind in ("read", "write"):
@@ -31,7 +31,7 @@ def _rate(result: ScenarioResult, kind: str) -> float:
 
 
 def _ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """The ratio of the fastest pair with the same users and payload, if there is one."""
+    """Describe the read-to-write ratio of the fastest pair with equal users and payload, if any."""
     pairs = [
         (read, write)
         for read in results

@@ -14,7 +14,6 @@ _OUTCOMES = {TrialOutcome.SUSTAINED: "âœ” sustained", TrialOutcome.GENERATOR: "â
 
 
 def trials_table(series: Series, found: Capacity) -> Table:
-    """A row for each trial, in the order in which they ran."""
     rows = []
     for number, (point, trial) in enumerate(zip(series.points, found.trials, strict=False), start=1):
         outcome = point.results[0].outcome
@@ -26,7 +25,7 @@ def trials_table(series: Series, found: Capacity) -> Table:
 
 
 def rates_metric(series: Series) -> HeadlineMetric:
-    """Up to which rate every request was served in time, and what the next one achieved."""
+    """Describe the highest rate at which every request was served in time, and what the next rate achieved."""
     steps = [(point.value, point.results[0]) for point in series.points if not point.results[0].outcome.stopped_early]
     idle_s = min((result.outcome.p50_us or 0 for _, result in steps), default=0) / 1e6
     kept_up: list[str] = []

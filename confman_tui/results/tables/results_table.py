@@ -40,8 +40,7 @@ _OPEN_LOOP_LEGEND = "at a fixed rate, latency counts from the scheduled time; un
 
 
 def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) -> str:
-    """A row per scenario and per cause of failure, then the checks, elections and warnings; ``verbose``: also the notes
-    on how it was measured."""
+    """Return the table with checks, elections and warnings; ``verbose`` adds notes on how it was measured."""
     blocks = []
     for tier, group in groupby(results, key=lambda result: result.tier):
         of_tier = list(group)
@@ -102,7 +101,7 @@ def _warnings(results: Sequence[ScenarioResult]) -> list[str]:
 
 
 def _bound_lines(results: Sequence[ScenarioResult], *, each: bool) -> list[str]:
-    """The scenarios that the generator limited: each with its reason, or all in one line."""
+    """List the generator-bound scenarios, ``each`` with its reason or all in one line."""
     bound = [(result.name, result.generator_bound) for result in results if result.generator_bound]
     if each or not bound:
         return [f"▲ {bound_line(name, limit)}" for name, limit in bound]
@@ -122,7 +121,6 @@ def _method_notes(results: Sequence[ScenarioResult]) -> list[str]:
 
 
 def _spread_tables(results: Sequence[ScenarioResult]) -> list[str]:
-    """The spread of figures of each repeated scenario. The rows above are of its last run."""
     tables = [table.text() for result in results if (table := spread_table(result))]
     about = "95 % confidence: of the mean, by Student's t over the runs; the rows above are of the last run"
     return ["", *tables, about] if tables else []

@@ -1,4 +1,4 @@
-"""Says which nodes served no reads, for tables, the log and the screen."""
+"""Describes the nodes that served no reads while others did."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from confman_tui.results.model import ScenarioResult
 
 
 def unserved_words(one: NodeAvailability) -> str:
-    """``served no reads for 5.2 s while others did (2 times; by polls)``; empty if it always did."""
+    """Return a text such as ``served no reads for 5.2 s while others did``; empty if the node always served."""
     if not round(one.unserved_s or 0.0, 1):
         return ""
     times = f"{one.times:,} times; " if one.times > 1 else ""
@@ -18,7 +18,6 @@ def unserved_words(one: NodeAvailability) -> str:
 
 
 def unserved_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """The nodes that did not serve reads while others did, for all scenarios."""
     return [
         f"{result.name}: {short_node(one.node)} {words}"
         for result in results

@@ -1,4 +1,4 @@
-"""The tables of one run's figures."""
+"""The tables of one run's metrics."""
 
 from __future__ import annotations
 
@@ -47,17 +47,14 @@ _GAUGE_WORDS = {
     "oldest_in_flight_s": "longest in flight, s",
 }
 _SHARES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
-"""The gauges that go from 0 to 1, and are shown in percent."""
 _MOST_TEXTS = 20
 
 
 def figure(measure: str, value: float | None) -> str:
-    """One of `MEASURE_WORDS` in a table."""
     return rate(value) if measure == "rps" else milliseconds(value)
 
 
 def run_table(result: ScenarioResult) -> Table:
-    """What ran, and how many requests it made."""
     outcome, last = result.outcome, "".join(f", {asked(one.rate)} at the end" for one in result.rate_changes[-1:])
     redirects = f"{milliseconds(outcome.redirect_p50_us)} ms median, max {milliseconds(outcome.redirect_max_us)}"
     return Table.of_pairs(
@@ -83,8 +80,6 @@ def run_table(result: ScenarioResult) -> Table:
 
 
 def latency_table(result: ScenarioResult) -> Table:
-    """Percentiles in ms of successful requests, separately for reads and writes if there were both, and uncorrected for
-    an open loop."""
     outcome = result.outcome
     if outcome.max_us is None:
         return NO_TABLE
@@ -104,7 +99,6 @@ def latency_table(result: ScenarioResult) -> Table:
 
 
 def opening_table(result: ScenarioResult) -> Table:
-    """The first seconds beside the rest."""
     first = result.outcome.opening
     if first is None:
         return NO_TABLE
@@ -117,7 +111,6 @@ def opening_table(result: ScenarioResult) -> Table:
 
 
 def repeats_table(result: ScenarioResult) -> Table:
-    """Each run of a repeated scenario."""
     rows = [
         (f"run {run.number}{' (stopped)' * run.stopped_early}", *cells, count(run.failures))
         for run in runs_of(result)
@@ -128,7 +121,6 @@ def repeats_table(result: ScenarioResult) -> Table:
 
 
 def spread_table(result: ScenarioResult) -> Table:
-    """How each figure is spread over repeated runs."""
     rows, runs = [], 0
     for name, one in spreads(result).items():
         cells = [figure(name, value) for value in (one.median, one.min, one.max, one.mad, one.mean)]
@@ -140,13 +132,12 @@ def spread_table(result: ScenarioResult) -> Table:
 
 
 def half_width(result: ScenarioResult, measure: str) -> str:
-    """Half the confidence interval of a figure, in per cent of its mean."""
+    """Format half of a metric's confidence interval as a percentage of its mean."""
     one = spreads(result).get(measure)
     return f"{(one.ci95_high / one.mean - 1) * 100:.1f} %" if one and one.ci95_high and one.mean else NOTHING
 
 
 def failures_table(failed: Mapping[Cause, int], texts: Mapping[str, int], requests: int) -> Table:
-    """Failed requests by cause, and below them the errors' own words."""
     found = dict(failure_rows(failed, texts))
     rows = [(cause, count(many), per_cent(many, requests)) for cause, many in found.items()]
     notes = [f"{texts[text]:,} × {text}" for text in sorted(texts, key=lambda one: -texts[one]) if text not in found]
@@ -155,7 +146,6 @@ def failures_table(failed: Mapping[Cause, int], texts: Mapping[str, int], reques
 
 
 def nodes_table(result: ScenarioResult, name: Name = short_node) -> Table:
-    """The requests that each node received."""
     outcome, lasted = result.outcome, max(result.outcome.ended - result.outcome.started, 1e-9)
     if not outcome.by_node:
         return shares_table(outcome.per_node, name)
@@ -171,14 +161,13 @@ def nodes_table(result: ScenarioResult, name: Name = short_node) -> Table:
 
 
 def shares_table(per_node: Mapping[str, int], name: Name) -> Table:
-    """The same where only their numbers are known."""
     sent = sum(per_node.values())
     rows = [(name(node), count(many), per_cent(many, sent)) for node, many in sorted(per_node.items())]
     return Table("Requests per node", ("node", "requests", "of all"), rows)
 
 
 def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table:
-    """The state of each threshold, failed ones first. Each comes with its step of a series, or an empty text."""
+    """Tabulate (series step label, threshold) pairs, failed thresholds first."""
     ordered = sorted(thresholds, key=lambda pair: not pair[1].failed)
     rows = [(f"{GLYPHS[one.state]} {one.expression} {step}".rstrip(), state_words(one)) for step, one in ordered]
     tones: dict[ThresholdState, Tone] = {ThresholdState.HELD: "good", ThresholdState.OPEN: "plain"}
@@ -186,7 +175,6 @@ def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table
 
 
 def verification_table(v: Verification | None, name: Name = short_node) -> Table:
-    """What became of the writes."""
     if v is None:
         return NO_TABLE
     broken: list[Pair] = [
@@ -215,7 +203,6 @@ def verification_table(v: Verification | None, name: Name = short_node) -> Table
 
 
 def generator_table(use: GeneratorUse | None, name: Name = short_node, title: str = "Generator and nodes") -> Table:
-    """What the generator and its machine used."""
     if use is None:
         return NO_TABLE
     found = {words: (use.gauges[key], key in _SHARES) for key, words in _GAUGE_WORDS.items() if key in use.gauges}

@@ -1,4 +1,4 @@
-"""Makes sentences about a scenario's result, for the lines below a table, the log and the screen."""
+"""Notes and warnings about a scenario's result. Each is empty if it does not apply."""
 
 from __future__ import annotations
 
@@ -28,17 +28,15 @@ MEASURE_WORDS = {
     "max_us": "max ms",
 }
 _WORTH_A_NOTE = 0.01
-"""The watch's additional load is mentioned from this share of the requests on."""
+"""The load that monitoring adds is mentioned above this share of the requests."""
 
 
 def reads_words(reads: Reads | None) -> str:
-    """How a run's reads are spread over the nodes, in words; empty for the default, and without reads."""
     return "" if reads is None or reads is Reads.ALL else f"reads from {READS_WORDS[reads]}"
 
 
 def nodes_notes(result: ScenarioResult) -> list[str]:
-    """A sentence about the nodes that were read from, if these were not all nodes, or if there was only one user, who
-    reads from one node."""
+    """Name the nodes that were read from, unless several users read from all nodes."""
     if result.reads is None or (result.reads is Reads.ALL and result.users != 1):
         return []
     read = [node for node in result.outcome.by_node if node.reads]
@@ -49,7 +47,6 @@ def nodes_notes(result: ScenarioResult) -> list[str]:
 
 
 def _shares(read: Sequence[NodeOutcome]) -> str:
-    """``127.0.0.1:6100``; of several nodes each with its share of the reads."""
     if len(read) == 1:
         return short_node(read[0].node)
     whole = sum(node.reads for node in read)
@@ -57,7 +54,7 @@ def _shares(read: Sequence[NodeOutcome]) -> str:
 
 
 def rate_note(result: ScenarioResult) -> str:
-    """An open loop's rate, and how well it was kept; empty for a closed loop."""
+    """Describe an open loop's target rate and its maximum send delay."""
     if result.rate is None:
         return ""
     asked, changes = f"{result.rate:g} requests/s target", result.rate_changes
@@ -68,7 +65,6 @@ def rate_note(result: ScenarioResult) -> str:
 
 
 def unsent_note(result: ScenarioResult) -> str:
-    """A warning about requests of an open loop that were never sent; empty if there were none."""
     outcome = result.outcome
     if result.rate is None or not outcome.not_started:
         return ""
@@ -80,18 +76,16 @@ def unsent_note(result: ScenarioResult) -> str:
 
 
 def users_note(result: ScenarioResult) -> str:
-    """A remark if a scenario ran with another number of users than its own; otherwise empty."""
+    """Name the scenario and user count if that count is not the scenario's own."""
     return f"{result.scenario} with {result.users:,} user{'s' * (result.users != 1)}" if result.scenario else ""
 
 
 def payload_note(result: ScenarioResult) -> str:
-    """A remark about values of an unusual kind."""
     kind = result.payload_kind
     return KIND_WORDS[kind] if result.outcome.writes_ok and kind not in (None, PayloadKind.RANDOM) else ""
 
 
 def timeout_note(result: ScenarioResult) -> str:
-    """A sentence about requests that timed out; empty if none did."""
     count = result.outcome.failures_by_cause.get(Cause.TIMEOUT, 0)
     if not count:
         return ""
@@ -102,7 +96,6 @@ def timeout_note(result: ScenarioResult) -> str:
 
 
 def away_note(result: ScenarioResult) -> str:
-    """A sentence about redirects that were not followed, with the most frequent target; empty if there were none."""
     count = result.outcome.failures_by_cause.get(Cause.REDIRECTED_AWAY, 0)
     if not count:
         return ""
@@ -114,7 +107,6 @@ def away_note(result: ScenarioResult) -> str:
 
 
 def redirect_notes(result: ScenarioResult) -> list[str]:
-    """A sentence about redirected requests and the additional time."""
     outcome = result.outcome
     if not outcome.redirected:
         return []
@@ -126,14 +118,12 @@ def redirect_notes(result: ScenarioResult) -> list[str]:
 
 
 def bound_line(name: str, bound: GeneratorBound) -> str:
-    """A sentence that the generator, not the cluster, was the run's limit, with the reason and advice."""
     line = f"{name}: generator-bound for {bound.seconds} s, not the cluster's limit: {bound.reason}"
     return f"{line}; try {bound.advice}" if bound.advice else line
 
 
 def opening_line(result: ScenarioResult) -> str:
-    """A sentence about the first seconds, if they were left out or differ so much that the run's figures are not those
-    of a steady state; otherwise empty."""
+    """Describe the first seconds if they were a warm-up or differ much from the steady state."""
     first = result.outcome.opening
     if first is None:
         return ""
@@ -152,7 +142,6 @@ def _figures(rps: float, p50_us: int | None, p99_us: int | None) -> str:
 
 
 def change_words(change: Change) -> str:
-    """``req/s 3.1 % more, within the noise (± 5.0 %)``."""
     name = MEASURE_WORDS[change.measure].removesuffix(" ms")
     more, less = ("more", "less") if change.measure == "rps" else ("longer", "shorter")
     size = f"{abs(change.change) * 100:.1f} % {more if change.change >= 0 else less}"
@@ -163,8 +152,7 @@ def change_words(change: Change) -> str:
 
 
 def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
-    """The comparison of a result with the kept run, in words; empty without one. In short form: only throughput, and
-    only if the noise is known."""
+    """Describe the change since the previous run; ``short`` gives only throughput, and only if the noise is known."""
     comparison = result.comparison
     if comparison is None:
         return ""
@@ -181,7 +169,6 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
 
 
 def watch_line(result: ScenarioResult) -> str:
-    """A sentence about the watch's additional load if it exceeded 1 % of the requests; otherwise empty."""
     use = result.watch
     if use is None or use.polls + use.probe_writes + use.scrapes <= _WORTH_A_NOTE * result.outcome.requests:
         return ""
@@ -197,7 +184,7 @@ def protocol_remarks(results: Sequence[ScenarioResult]) -> list[str]:
 
 
 def store_lines(results: Sequence[ScenarioResult], *, verbose: bool = True) -> list[str]:
-    """What limits the results on their system; ``verbose``: also the protocol, and whether the demo cluster fsyncs."""
+    """Return the system's caveats; ``verbose`` adds the protocol and whether the demo cluster fsyncs."""
     lines = list(dict.fromkeys(text for result in results for text in result.remarks))
     if not verbose:
         return [text for text in lines if text not in protocol_remarks(results)]
@@ -210,12 +197,11 @@ def store_lines(results: Sequence[ScenarioResult], *, verbose: bool = True) -> l
 
 
 def unverified_note(result: ScenarioResult) -> str:
-    """A warning if a run has writes but no durability check."""
     return "writes not verified" * (result.verification is None and result.outcome.writes_ok > 0)
 
 
 def read_back_note(result: ScenarioResult) -> str:
-    """Why the durability check counts other writes than the table; empty if it does not."""
+    """Explain why the durability check counts more writes than the table."""
     v, counted = result.verification, result.outcome.writes_ok
     if v is None:
         return ""

@@ -25,7 +25,6 @@ _EIGHTHS = " ▏▎▍▌▋▊▉█"
 
 
 def value_words(kind: SeriesKind, value: int) -> str:
-    """A step's value with its unit: ``50 users``, ``100 KB``, ``5,000 entries``."""
     if kind is SeriesKind.PAYLOAD:
         return size_words(value)
     if kind in (SeriesKind.RATE, SeriesKind.CAPACITY):
@@ -35,7 +34,6 @@ def value_words(kind: SeriesKind, value: int) -> str:
 
 
 def verdict_of(series: Series) -> list[str]:
-    """The texts of `series_metrics`."""
     return [metric.text for metric in series_metrics(series)]
 
 
@@ -79,7 +77,6 @@ def _knee_metric(series: Series) -> HeadlineMetric:
 
 
 def stop_words(series: Series) -> str:
-    """How far a stopped series came: ``stopped early, in step 3 of 4``."""
     done = len(series.points)
     cut = any(result.outcome.stopped_early for result in series.points[-1].results) if done else False
     return f"stopped early, {'in' if cut else 'after'} step {done} of {len(series.wanted)}"
@@ -98,7 +95,6 @@ def _slope_metric(series: Series, scenario: str) -> HeadlineMetric | None:
 
 
 def slope_words(line: Line) -> str:
-    """``+0.71 ± 0.05``, with a remark if it is within the noise."""
     if line.within is None:
         return f"{line.slope:+.3f}"
     noise = " (within the noise)" if abs(line.slope) <= line.within else ""
@@ -106,8 +102,7 @@ def slope_words(line: Line) -> str:
 
 
 def noise_lines(series: Series) -> list[str]:
-    """For repeated steps: consecutive ones whose throughput (in a sweep, median latency) differs only within the
-    noise."""
+    """Name consecutive repeated steps whose throughput (in a sweep, median latency) differs only by noise."""
     lines = []
     measure, name = ("p50_us", "p50") if series.kind is SeriesKind.ENTRIES else ("rps", "req/s")
     for before, after in pairwise(whole_points(series)):
@@ -122,14 +117,14 @@ def noise_lines(series: Series) -> list[str]:
 
 
 def text_bar(share: float, width: int = _BAR) -> str:
-    """A bar of block characters with a resolution of an eighth of a cell, padded to ``width``."""
+    """Draw a bar of block characters, to an eighth of a cell, padded to ``width``."""
     eighths = round(max(0.0, min(1.0, share)) * width * 8)
     full, rest = divmod(eighths, 8)
     return ("█" * full + (_EIGHTHS[rest] if rest else "")).ljust(width)
 
 
 def series_table(series: Series, *, verbose: bool = True) -> str:
-    """The series as text of at most 100 columns: a row and a bar per step, what it shows, the verdict on the writes."""
+    """Return the steps, their analysis and the checks as text of at most 100 columns."""
     blocks = [f"{series.title} · {series.step_s:g} s each · tier {series.tier}"]
     for name in series.scenarios:
         if len(series.scenarios) > 1:
@@ -142,7 +137,7 @@ def series_table(series: Series, *, verbose: bool = True) -> str:
     lines = [*verdict_of(series), *noise_lines(series), *finding_lines(results)]
     for point in series.points:
         for result in point.results:
-            # "stopped early" stands in the row and below
+            # "stopped early" is shown in the row and below
             if note := "; ".join(part for part in result.note.split("; ") if part and part != STOPPED_EARLY):
                 lines.append(f"{result.name}, {value_words(series.kind, point.value)}: {note}")
     lines += _threshold_lines(series)
@@ -155,7 +150,6 @@ def series_table(series: Series, *, verbose: bool = True) -> str:
 
 
 def _threshold_lines(series: Series) -> list[str]:
-    """A line for each step and threshold, under a heading; none without thresholds."""
     lines = [
         f"  {result.name}, {value_words(series.kind, point.value)}: {threshold_line(threshold)}"
         for point in series.points
@@ -166,7 +160,6 @@ def _threshold_lines(series: Series) -> list[str]:
 
 
 def steps_table(series: Series, name: str) -> Table:
-    """A row and a bar for each step of one of its scenarios."""
     if series.capacity is not None:
         return trials_table(series, series.capacity)
     of_entries = series.kind is SeriesKind.ENTRIES

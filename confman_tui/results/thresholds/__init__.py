@@ -1,1 +1,1 @@
-"""Thresholds: the user's requirements on a run's figures, parsed, and judged during the run and at its end."""
+"""Thresholds: the user's pass/fail criteria on a run's metrics, checked during the run and at its end."""

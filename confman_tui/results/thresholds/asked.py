@@ -23,11 +23,9 @@ def asked_of(settings: Settings) -> tuple[Threshold, ...]:
 
 
 def check(resolved: Resolved) -> None:
-    """Check that each can be judged.
+    """Raise UsageError for a threshold that is invalid or that its scenario has no data for.
 
-    Raises:
-        UsageError: one is invalid, or is for a scenario without such a figure. One from the command line must also be
-            for a scenario that will run.
+    A threshold from the command line must also name a scenario that will run.
     """
     settings, origin = resolved.settings, resolved.origins[_SETTING]
     source = {Rank.FLAG: f"--{_SETTING}", Rank.FILE: f"{origin.where}: {_SETTING}"}.get(origin.rank, origin.where)
@@ -64,19 +62,19 @@ def check(resolved: Resolved) -> None:
 
 
 def for_watch(settings: Settings) -> tuple[Threshold, ...]:
-    """The thresholds that ``confman-tui watch`` judges; others in the environment or the file are meant for runs."""
+    """Return the thresholds that ``confman-tui watch`` checks; other configured ones are meant for runs."""
     return tuple(filter(_is_for_watch, asked_of(settings)))
 
 
 def _is_for_watch(threshold: Threshold) -> bool:
-    """Whether it is about elections, and not about writes, which nobody sends."""
+    """Return whether the threshold is about elections and needs no writes."""
     of = threshold.of
     needs_writes = of.field in ("first_write_s", "recover90_s")
     return of.family is Family.ELECTIONS and threshold.scenario is None and not needs_writes
 
 
 def chosen_of(settings: Settings) -> tuple[str, ...]:
-    """The scenarios that will run; on the screen, any may."""
+    """Return the scenarios that will run; in the TUI, any may."""
     if settings.command == DRILL:
         return (DRILL_NAME,)
     if settings.command == SWEEP:
@@ -89,17 +87,10 @@ def chosen_of(settings: Settings) -> tuple[str, ...]:
 def for_run(
     asked: Iterable[Threshold], scenario: str, users: int, workload: Workload, chosen: Sequence[Workload]
 ) -> tuple[Threshold, ...]:
-    """The thresholds that apply to one run.
+    """Return the thresholds that apply to one run; ``chosen`` are the workloads of all planned scenarios.
 
-    A threshold for all scenarios is left out for a scenario without its figures (reading scenarios have no acknowledged
-    writes). But if none of the chosen scenarios has them, it stays, and each run shows it as unknown.
-
-    Args:
-        asked: all thresholds.
-        scenario: the scenario's name in the catalogue, or the drill's.
-        users: its number of users.
-        workload: what it sends.
-        chosen: the workloads of `chosen_of`.
+    A general threshold is skipped for a scenario without its metric, unless no planned scenario has the metric: then
+    each run shows it as unknown.
     """
     own = {scenario, scenario if scenario == DRILL_NAME else ran_as(scenario, users)}
     return tuple(
@@ -114,12 +105,11 @@ def for_run(
 
 
 def every_run(settings: Settings) -> tuple[str, ...]:
-    """Everything that the user can start on the screen."""
     return (*names(), *(one.name for one in (*PRESETS, *settings.own_scenarios)), DRILL_NAME)
 
 
 def _is_called(wanted: str, scenario: str) -> bool:
-    """Whether a run of this scenario, with any number of users, can have the wanted name."""
+    """Return whether a run of the scenario, with any number of users, can have the wanted name."""
     if scenario == DRILL_NAME:
         return wanted == scenario
     users = wanted.rpartition("-")[2].removesuffix("u")
@@ -127,7 +117,6 @@ def _is_called(wanted: str, scenario: str) -> bool:
 
 
 def workload_of(settings: Settings, name: str) -> Workload:
-    """What a scenario or the drill sends."""
     return (settings.drill_scenario if name == DRILL_NAME else settings.scenario(name)).workload
 
 

@@ -1,7 +1,4 @@
-"""Finds the figures of thresholds, and judges them by a run's result. Pure.
-
-A result has no windows: `confman_tui.results.thresholds.live` judges those.
-"""
+"""Computes threshold values and checks them against a run's result. Windows are checked in `live`."""
 
 from __future__ import annotations
 
@@ -29,12 +26,11 @@ _REQUESTS: dict[Selection, str] = {Of.READS: "read", Of.WRITES: "write", Of.ALL:
 def stands(
     threshold: Threshold, state: ThresholdState, value: float | None = None, why: str = "", *, aborted: bool = False
 ) -> ThresholdResult:
-    """The state of a threshold, with the figure."""
     return ThresholdResult(str(threshold), state, threshold.measured_in, threshold.limit, value, why, aborted)
 
 
 def judged(threshold: Threshold, value: float | None, why: str = "") -> ThresholdResult:
-    """Held or broken according to the figure; unknown without one, for the reason ``why``."""
+    """Return passed or failed for a value, or unknown with the reason ``why`` for None."""
     if value is None:
         return stands(threshold, ThresholdState.UNKNOWN, None, why)
     return stands(threshold, ThresholdState.HELD if threshold.holds(value) else ThresholdState.BROKEN, value)
@@ -48,10 +44,10 @@ class Requests(Protocol):
     seconds: float
 
     def mean(self) -> float | None:
-        """Of the latencies of those that succeeded, in µs; None if not known."""
+        """Return the mean latency of successful requests in µs; None if unknown."""
 
     def at(self, percent: float) -> float | None:
-        """A percentile of them."""
+        """Return a latency percentile of successful requests in µs; None if unknown."""
 
 
 class _OfResult:
@@ -92,12 +88,11 @@ class _OfResult:
 
 @lru_cache(maxsize=8)
 def _slots(histograms: tuple[str, ...]) -> Mapping[int, int]:
-    """Decoded once for all thresholds. Each slot counts with its greatest value: at most 0.1 % above the exact one."""
+    """Decode once for all thresholds. A bucket counts with its upper bound, at most 0.1 % above the exact value."""
     return merged_latencies(slots_of(histogram) for histogram in histograms if histogram)
 
 
 def final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
-    """The final state of a threshold over the whole run, by the run's result."""
     if threshold.window_s is not None:
         return judged(threshold, None, "windows are only checked during a run")
     outcome, watch, family = result.outcome, result.watch, threshold.of.family
@@ -138,16 +133,7 @@ def figure(
     not_started: int = 0,
     late_s: float = 0.0,
 ) -> float | None:
-    """A threshold's figure, during a run and at its end; None if there is nothing to judge, or not yet.
-
-    Args:
-        threshold: what is asked for.
-        requests: those that it is about, if it is about any.
-        outages: durations of the periods without writes, in seconds; without any, their figure is 0 s.
-        elections: all of them.
-        not_started: requests of an open loop that never began.
-        late_s: how late its requests began, in seconds.
-    """
+    """Return the value to check; None without data. ``outages`` are downtimes in seconds, ``late_s`` the send delay."""
     match threshold.of.family:
         case Family.LATENCY | Family.FAILURES if requests is not None:
             return _of_requests(threshold, requests)
@@ -169,7 +155,7 @@ def _of_requests(threshold: Threshold, requests: Requests) -> float | None:
     if threshold.aggregation == "rate":
         return failed / (ok + failed) if ok + failed else None
     if threshold.aggregation == "rps":
-        # a window without any answer still has a throughput: zero
+        # a window without any response still has a throughput: zero
         began = ok + failed > 0 or threshold.window_s is not None
         return ok / requests.seconds if began and requests.seconds > 0 else None
     if not ok:
@@ -178,7 +164,7 @@ def _of_requests(threshold: Threshold, requests: Requests) -> float | None:
 
 
 def aggregated(values: Sequence[float], aggregation: str, percent: float | None) -> float | None:
-    """Aggregate several figures; without any it is None, except for their number and sum."""
+    """Aggregate the values; without any, only ``count`` and ``total`` have a result."""
     if aggregation == "count":
         return float(len(values))
     if aggregation == "total":
@@ -191,8 +177,7 @@ def aggregated(values: Sequence[float], aggregation: str, percent: float | None)
 
 
 def election_figure(threshold: Threshold, elections: Sequence[Election]) -> float | None:
-    """A figure of elections, without stalls; None without any, except for their numbers. The number by cause is None if
-    a cause was not judged."""
+    """Return an election metric, ignoring leader stalls; None without data or if a needed cause is unknown."""
     held = [one for one in elections if not one.stalled]
     if threshold.aggregation in CAUSES:
         counts = cause_counts(held)
@@ -204,7 +189,7 @@ def election_figure(threshold: Threshold, elections: Sequence[Election]) -> floa
 
 
 def _of_writes(threshold: Threshold, verified: Verification | None) -> tuple[float | None, str]:
-    """A count of the verification. That none was lost is only known if the writes could be judged."""
+    """Return (count, why unknown). A count of zero lost writes needs a conclusive verification."""
     if verified is None:
         return None, "no writes were verified"
     count: int = getattr(verified, threshold.of.field)
@@ -216,7 +201,7 @@ def _of_writes(threshold: Threshold, verified: Verification | None) -> tuple[flo
 
 
 def _of_stale_reads(threshold: Threshold, verdict: ReadsVerdict | None) -> tuple[float | None, str]:
-    """A figure of stale reads. That there was none is only known if enough reads were made."""
+    """Return (value, why unknown). A count of zero stale reads needs enough reads."""
     if verdict is None:
         return None, "the reads were not checked (--check-reads)"
     if not verdict.stale and not verdict.enough:
@@ -225,7 +210,7 @@ def _of_stale_reads(threshold: Threshold, verdict: ReadsVerdict | None) -> tuple
 
 
 def worst(earlier: Sequence[ThresholdResult], latest: Sequence[ThresholdResult]) -> tuple[ThresholdResult, ...]:
-    """Combine the thresholds' states of two runs of a scenario: broken in one means broken."""
+    """Combine the threshold results of two repeats, so that a failure in either counts."""
     held = {one.expression: one for one in earlier}
     latest_names = {one.expression for one in latest}
     whole = [one for one in earlier if one.expression not in latest_names]
@@ -236,7 +221,7 @@ def worst(earlier: Sequence[ThresholdResult], latest: Sequence[ThresholdResult])
 
 
 def _worse(before: ThresholdResult, latest: ThresholdResult) -> ThresholdResult:
-    """The one in the worse state or, in the same state, with the value that is further on the wrong side."""
+    """Return the result in the worse state or, in the same state, with the worse value."""
     if _WORSE[latest.state] != _WORSE[before.state]:
         return max(before, latest, key=lambda one: _WORSE[one.state])
     if latest.value is None or before.value is None:
@@ -249,7 +234,6 @@ def _worse(before: ThresholdResult, latest: ThresholdResult) -> ThresholdResult:
 
 
 def judged_again(before: Sequence[ThresholdResult], verification: Verification) -> tuple[ThresholdResult, ...]:
-    """Judge the thresholds about a run's verification again, after that has changed."""
     thresholds = []
     for held in before:
         try:

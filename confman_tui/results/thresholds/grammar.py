@@ -41,7 +41,6 @@ FOR_ALL = "all"
 """May replace the scenario's name; means the same as no name."""
 LONGEST_WINDOW_S = 600
 _TIMES = {"us": Decimal(1), "ms": Decimal(1000), "s": Decimal(1_000_000)}
-"""In µs."""
 _NUMBER = re.compile(r"[0-9]+(?:[.,_][0-9]+| [0-9]{3}(?![0-9]))*")
 _PERCENT = re.compile(r"[0-9]+(?:[.,][0-9]+)?")
 _MOST_PERCENT_DECIMALS = 4
@@ -57,38 +56,36 @@ class ThresholdError(ValueError):
     """An invalid threshold. The text has the column, what is wrong and what is allowed."""
 
     def __init__(self, text: str, at: int, why: str) -> None:
-        """``at``: where in the text, from 0."""
         found = text[at : at + 12].strip()
         where = f"column {at + 1}" + (f" ({shown(found)})" if found else " (its end)")
         super().__init__(f"{shown(text)}, {where}: {why}")
         self.column = at + 1
-        """From 1."""
+        """Counted from 1."""
 
 
 @dataclass(frozen=True, slots=True)
 class Threshold:
-    """One requirement on a figure."""
+    """One pass/fail criterion, such as ``write.p(99)<50ms``."""
 
     metric: str
-    """Its name in `METRICS`."""
+    """A name in `METRICS`."""
     aggregation: str
     """The word, such as ``avg``; ``p`` for a percentile."""
     operator: str
-    """One of `OPERATORS`."""
     amount: Decimal
-    """As it was written."""
+    """The limit as written, in ``unit``."""
     unit: str = ""
     """``us``, ``ms``, ``s``, ``%``; empty for a plain number."""
     percent: float | None = None
-    """Of a percentile."""
+    """The N of ``p(N)``."""
     window_s: int | None = None
     """None: over the whole run."""
     scenario: str | None = None
-    """None: for all."""
+    """None if the threshold applies to all scenarios."""
     abort: bool = False
-    """Whether it ends the run when it is broken."""
+    """Whether a failure ends the run."""
     request: str = ""
-    """The name of a locustfile's requests that it is about; empty: all."""
+    """The locustfile request name to select; empty for all requests."""
 
     def __str__(self) -> str:
         before = f"{self.scenario}: " if self.scenario is not None else ""
@@ -98,29 +95,27 @@ class Threshold:
 
     @property
     def figure(self) -> str:
-        """``write.p(99)``."""
+        """The metric with its aggregation, such as ``write.p(99)``."""
         argument = f"({self.percent:.7g})" if self.percent is not None else ""
         name = f"{{name:{self.request}}}" * bool(self.request)
         return f"{self.metric}{name}.{self.aggregation}{argument}"
 
     @property
     def of(self) -> Metric:
-        """Its metric."""
         return replace(BY_NAME[self.metric], of=Named(self.request)) if self.request else BY_NAME[self.metric]
 
     @property
     def rank(self) -> float | None:
-        """The percentile that its aggregation is: 0 is the minimum; None for any other."""
+        """The aggregation as a percentile (0 for ``min``); None if it is not one."""
         return {"min": 0.0, "med": 50.0, "max": 100.0}.get(self.aggregation, self.percent)
 
     @property
     def measured_in(self) -> Unit:
-        """The unit of its figure and of `limit`."""
+        """The unit of the measured value and of `limit`."""
         return self.of.units[self.aggregation]
 
     @property
     def limit(self) -> float:
-        """The limit in the figure's own unit."""
         if self.measured_in is Unit.MICROSECONDS:
             return float(self.amount * _TIMES[self.unit or "ms"])
         if self.measured_in is Unit.SECONDS:
@@ -128,16 +123,11 @@ class Threshold:
         return float(self.amount / 100 if self.unit == "%" else self.amount)
 
     def holds(self, value: float) -> bool:
-        """Whether a figure fulfils the threshold."""
         return OPERATORS[self.operator](value, self.limit)
 
 
 def parse(text: str, workload: str = "", *more: str) -> Threshold:
-    """Parse a threshold. ``workload``, ``more``: names of workload files and locustfiles, which it may be for.
-
-    Raises:
-        ThresholdError: it is invalid.
-    """
+    """Parse a threshold, which may name the given workload files or locustfiles. Raises ThresholdError."""
     return _Parser(text, (workload, *more)).threshold()
 
 
@@ -174,7 +164,7 @@ class _Parser:
         self._at = spaces.end()
 
     def _take(self, token: str | re.Pattern[str]) -> str:
-        """The text that matches here, after spaces; empty if there is no match."""
+        """Skip spaces, then consume and return the token; empty if it does not match."""
         self._skip_spaces()
         if isinstance(token, str):
             found = token if self._text.startswith(token, self._at) else ""
@@ -202,7 +192,6 @@ class _Parser:
         return name
 
     def _figure(self) -> tuple[Metric, str, float | None]:
-        """Metric and aggregation: the last word is the aggregation, the words before it are the metric's name."""
         self._skip_spaces()
         start = self._at
         words: list[tuple[str, int]] = []
@@ -233,7 +222,7 @@ class _Parser:
         return metric, aggregation, percent
 
     def _request_name(self, metric: str) -> None:
-        """Take ``{name:…}``, whose case is kept."""
+        """Consume ``{name:…}``, preserving its case."""
         written = _NAME.search(self._written)
         if metric not in _WITH_NAMES or not self._take(_NAME) or written is None or not written[1].strip():
             raise self._error("a request name is written requests{name:NAME}.p(99) or failures{name:NAME}.rate")
@@ -311,7 +300,7 @@ class _Parser:
 
 
 def is_scenario(name: str) -> bool:
-    """Whether a run can have this name: a scenario's with any number of users, or the drill's."""
+    """Return whether a run can have this name: a scenario's with any number of users, or the drill's."""
     if name == scenarios.DRILL_NAME:
         return True
     users = re.search(r"-([1-9][0-9]{0,5})u$", name)

@@ -28,7 +28,6 @@ _ABOUT = (
 
 
 def listing() -> str:
-    """The text, at most 100 columns wide."""
     lines = [line for paragraph in _ABOUT for line in (*wrap(paragraph, _WIDTH, break_on_hyphens=False), "")]
     name_width = max(len(metric.name) for metric in METRICS)
     lines.append(f"{'metric':<{name_width}}  meaning; aggregations ([N s]: windows allowed)")

@@ -1,7 +1,4 @@
-"""Judges thresholds during a run, second by second, and keeps the results of windows. Pure.
-
-A threshold over windows is broken if any full window broke it.
-"""
+"""Checks thresholds every second during a run. A windowed threshold fails if any full window fails."""
 
 from __future__ import annotations
 
@@ -18,10 +15,9 @@ from confman_tui.results.thresholds.stretch import Stretch
 from confman_tui.results.thresholds.words import value_words
 
 SETTLES_S = 2.0
-"""Averages, percentiles and rates over the whole run are not judged before this many seconds, while connections are
-opened and users start."""
+"""Whole-run averages, percentiles and rates are not checked earlier, while connections open and users start."""
 _GROWING = frozenset({"count", "total", "max", *CAUSES})
-"""Figures of a whole run that only grow, so they may still reach a lower limit."""
+"""Aggregations that only grow during a run, so they may still reach a lower bound."""
 
 
 @dataclass(slots=True)
@@ -30,14 +26,13 @@ class _Windows:
 
     full: int = 0
     empty: int = 0
-    """Number of windows with nothing to judge."""
+    """The number of windows without data."""
     broken: int = 0
     first_s: float = 0.0
-    """End of the first window that broke it, in seconds from the run's start."""
+    """The end of the first failed window, in seconds from the run's start."""
     worst: float | None = None
 
     def add(self, threshold: Threshold, value: float | None, at_s: float) -> None:
-        """Add the figure of the next full window."""
         self.full += 1
         if value is None:
             self.empty += 1
@@ -56,7 +51,6 @@ class _Windows:
 
     @property
     def broken_words(self) -> str:
-        """``in 3 of 6 windows, first after 12 s``."""
         return f"in {self.broken} of {self.full} window{'s' * (self.full != 1)}, first after {self.first_s:.0f} s"
 
 
@@ -66,16 +60,16 @@ class _Watched:
 
     threshold: Threshold
     stretch: Stretch | None
-    """The requests that it is about; None if it is not about requests."""
+    """None if the threshold is not about requests."""
     windows: _Windows = field(default_factory=_Windows)
     standing: ThresholdResult | None = None
     aborted: ThresholdResult | None = None
-    """Its state when it ended the run."""
+    """The result at the moment when the threshold aborted the run."""
     was_broken: bool = False
 
 
 class LiveThresholds:
-    """The thresholds of one run."""
+    """Tracks the state of a run's thresholds from its per-second samples."""
 
     def __init__(self, thresholds: Sequence[Threshold]) -> None:
         self._seconds = 0.0
@@ -86,23 +80,18 @@ class LiveThresholds:
             if one.of.windows:
                 wanted.setdefault((one.of.of, one.window_s), []).append(one)
         self._stretches = {key: Stretch(*key, those) for key, those in wanted.items()}
-        """By kind of requests and window."""
         self._watched = [_Watched(one, self._stretches.get((one.of.of, one.window_s))) for one in thresholds]
 
     @property
     def standing(self) -> tuple[ThresholdResult, ...]:
-        """The present state of each."""
         return tuple(one.standing or stands(one.threshold, ThresholdState.OPEN) for one in self._watched)
 
     def second(
         self, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
     ) -> tuple[ThresholdResult, ...]:
-        """Take the next second; returns the thresholds that have just been broken for the first time.
+        """Return the thresholds that fail for the first time with this sample. Warm-up samples are ignored.
 
-        Args:
-            sample: the second; one of the warm-up does not count.
-            outages: durations of the periods without writes so far, including the present one.
-            elections: the elections measured so far.
+        ``outages`` are the write downtimes so far in seconds, including an open one.
         """
         if sample.warmup:
             return ()
@@ -124,8 +113,8 @@ class LiveThresholds:
         return tuple(news)
 
     def abort(self) -> ThresholdResult | None:
-        """The first broken threshold with ``abort``, which ends the run; None if the run continues. Further calls
-        return the same one."""
+        """Return the first failed ``abort`` threshold, which ends the run; None if there is none, and on later
+        calls."""
         if any(one.aborted for one in self._watched):
             return None
         for one in self._watched:
@@ -135,7 +124,6 @@ class LiveThresholds:
         return None
 
     def final(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
-        """The final state of each, by the run's result."""
         ended = []
         for one in self._watched:
             last = final(one.threshold, result) if one.threshold.window_s is None else self._windows_ended(one)
@@ -143,7 +131,7 @@ class LiveThresholds:
             if isinstance(named, Named) and not named.among(result.outcome.named):
                 last = judged(one.threshold, None, f"there was no request named {named}")
             if one.aborted is not None:
-                # a threshold that ended the run stays broken, whatever the last requests do to its figure
+                # a threshold that ended the run stays failed, whatever the last requests do to its value
                 broken = last if last.state is ThresholdState.BROKEN else one.aborted
                 last = replace(broken, aborted=True)
             ended.append(last)
@@ -189,7 +177,6 @@ class LiveThresholds:
         return judged(threshold, value)
 
     def _may_judge(self, threshold: Threshold, value: float) -> bool:
-        """Whether a figure of the run so far can already be judged."""
         if threshold.aggregation in _GROWING:
             may_come = threshold.operator in (">", ">=", "!=")
             may_come = may_come or (threshold.operator == "==" and value < threshold.limit)
@@ -205,15 +192,7 @@ class LiveThresholds:
 def seconds_without_writes(
     closed: Sequence[WriteWindow], open_window: WriteWindow | None, began: float, ended: float, now: float
 ) -> list[float]:
-    """The durations of the periods without writes within a run, in seconds.
-
-    Args:
-        closed: the periods that are over.
-        open_window: the present period.
-        began: the run's start, after its warm-up.
-        ended: its end; during the run the present time.
-        now: the time until which the present period counts.
-    """
+    """Return the seconds of each write downtime that overlaps [began, ended]; an open one counts until ``now``."""
     lengths = [
         one.seconds
         for one in closed

@@ -46,7 +46,6 @@ Selection = Of | OperationKind | Named
 
 
 def kinds_of(of: Selection) -> frozenset[OperationKind]:
-    """The operations that a metric covers."""
     if isinstance(of, OperationKind):
         return frozenset((of,))
     if isinstance(of, Named):
@@ -55,7 +54,7 @@ def kinds_of(of: Selection) -> frozenset[OperationKind]:
 
 
 class Family(Enum):
-    """The source of a metric's figures."""
+    """The source of a metric's values."""
 
     LATENCY = "latency"
     FAILURES = "failures"
@@ -71,11 +70,10 @@ class Family(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Metric:
-    """One metric."""
+    """A metric that thresholds can be set on."""
 
     name: str
     words: str
-    """Its description."""
     family: Family
     of: Selection
     units: Mapping[str, Unit]
@@ -85,7 +83,6 @@ class Metric:
 
     @property
     def windows(self) -> bool:
-        """Whether it can be judged over a window, which requires figures for each second."""
         return self.family in (Family.LATENCY, Family.FAILURES)
 
     @property
@@ -170,4 +167,4 @@ METRICS: tuple[Metric, ...] = (
 )
 BY_NAME: dict[str, Metric] = {metric.name: metric for metric in METRICS}
 COUNTED_ANYWAY = frozenset({"unknown", "acknowledged"})
-"""Fields of a verification that are known even if the writes could not be judged."""
+"""Verification fields that are known even if the check was inconclusive."""

@@ -1,4 +1,4 @@
-"""What a rate must meet to count as sustained, and the outcome of a trial by that."""
+"""Defines when a rate counts as sustained in a capacity search, and classifies trials by that."""
 
 from __future__ import annotations
 
@@ -26,22 +26,18 @@ _SENDERS_BUSY = 0.8
 
 @dataclass(frozen=True, slots=True)
 class Objective:
-    """The thresholds of a search."""
+    """The thresholds that a rate must pass in a capacity search."""
 
     thresholds: tuple[Threshold, ...]
-    """For each trial. The first is on latency."""
+    """Checked in each trial; the first is the latency threshold."""
     required: tuple[Threshold, ...]
-    """On throughput, such as ``write.rps>1000``: checked once, at the rate that was found."""
+    """Throughput thresholds, such as ``write.rps>1000``: checked once, at the rate that was found."""
     words: str
-    """``p99 < 50 ms``."""
 
     @classmethod
     def of(cls, asked: Iterable[Threshold], scenario: Scenario, step_s: float) -> Objective:
-        """Those of the user's thresholds that apply to the scenario, with defaults for latency and failures.
-
-        Raises:
-            UsageError: a threshold's window is longer than a trial.
-        """
+        """Select the scenario's thresholds, adding latency and failure defaults. Raises UsageError for an unusable
+        window."""
         given = [replace(one, scenario=None) for one in asked if applies(one, scenario)]
         for one in given:
             if one.window_s is not None and (one.window_s > step_s or _is_throughput(one)):
@@ -61,17 +57,13 @@ class Objective:
         return self.thresholds[0].limit / 1e6
 
     def unmet(self, best: ScenarioResult) -> tuple[str, ...]:
-        """The thresholds on throughput that the best trial fails, in words."""
+        """Describe the throughput thresholds that the best trial fails."""
         return tuple(failure_words(result) for one in self.required if (result := final(one, best)).failed)
 
     def trial(self, result: ScenarioResult, step_s: float, idle_s: float, *, new_term: bool = False) -> Trial:
-        """The outcome of one run.
+        """Classify a run of ``step_s`` planned seconds. ``idle_s`` is the median latency without queueing.
 
-        Args:
-            result: of the run.
-            step_s: its planned length.
-            idle_s: the median latency without queueing.
-            new_term: whether the term rose, even if no election has been measured yet.
+        ``new_term`` says that the term rose, even if no election has been measured yet.
         """
         rate = round(result.rate or 0)
         if result.faults or result.rate_changes:
@@ -91,7 +83,7 @@ class Objective:
         return Trial(rate, TrialOutcome.OVERLOADED, failed[0] if failed else "requests piled up")
 
     def _generator_stalled(self, result: ScenarioResult) -> bool:
-        """Whether our own event loop stood still for long enough to explain the latency."""
+        """Return whether our own event-loop lag explains the latency."""
         lag = result.generator.gauges.get("hub_lag_ms") if result.generator is not None else None
         if lag is None or lag.max / 1000 < self.latency_s / 2:
             return False
@@ -103,7 +95,7 @@ class Objective:
 
 
 def applies(threshold: Threshold, scenario: Scenario) -> bool:
-    """Whether a trial of this scenario has the threshold's metric. A trial that counts has no election."""
+    """Return whether the scenario's trials have the threshold's metric; valid trials have no election."""
     metric = threshold.of
     has_requests = not kinds_of(metric.of).isdisjoint(scenario.workload.mix)
     of_election = metric.family is Family.ELECTIONS and bool(metric.field)
@@ -111,7 +103,7 @@ def applies(threshold: Threshold, scenario: Scenario) -> bool:
 
 
 def fell_behind(result: ScenarioResult, step_s: float, idle_s: float) -> bool:
-    """Whether requests piled up, so that a longer run would fail any limit on latency."""
+    """Return whether requests piled up, so that a longer run would fail any latency limit."""
     outcome, slack_s = result.outcome, MOST_BEHIND * (result.warmup_s + step_s)
     queued_s = result.duration_s - step_s - idle_s + outcome.not_started / (result.rate or 1)
     # A growing queue delays the median by half its final length; a hiccup at the end does not.
@@ -120,7 +112,7 @@ def fell_behind(result: ScenarioResult, step_s: float, idle_s: float) -> bool:
 
 
 def _generator_was_busy(result: ScenarioResult) -> bool:
-    """Also for trials that are too short for `ScenarioResult.generator_bound`."""
+    """Detect a saturated generator, even in trials too short for `ScenarioResult.generator_bound`."""
     gauges = result.generator.gauges if result.generator is not None else {}
     threads = (("engine_cpu", "engine_wait"), ("worker_cpu_max", "worker_wait_max"))
     for cpu, wait in ([gauges[name].mean if name in gauges else 0.0 for name in names] for names in threads):

@@ -15,40 +15,31 @@ from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import Named, Selection, kinds_of
 
 SLACK_S = 0.5
-"""Least length of a second within a window, since samples end some milliseconds late and a run's last one is cut off.
-The length of a window may differ by as much."""
+"""The minimum sample length, and the tolerance of a window's length: samples end late, and the last is cut off."""
 _CLASS_BITS = 9
-"""A class is 512 µs wide."""
+"""A bucket is 512 µs wide."""
 
 
 class Stretch:
-    """The requests of one kind in the whole run, from the first second after the warm-up, or in its last full seconds.
-    Its percentiles are found once a second, however many thresholds are about them."""
+    """Request statistics over the last ``window_s`` seconds or (None) the whole run, shared by its thresholds."""
 
     def __init__(self, of: Selection, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
-        """
-        Args:
-            of: the kind.
-            window_s: how many seconds; None: all.
-            thresholds: those that are about these requests.
-        """
         thresholds = tuple(thresholds)
         self.ok = self.failed = 0
         self.seconds = 0.0
         self.filled = window_s is None
-        """Whether there have been enough seconds."""
+        """Whether the samples span the whole window."""
         self._of = of
         self._window_s = window_s
         self._percents = sorted({one.rank for one in thresholds if one.rank is not None})
         self._averaged = any(one.aggregation == "avg" for one in thresholds)
         self._whole, self._window = LatencyCounts(), _WindowCounts()
         self._held: deque[SecondSample] = deque()
-        """The seconds of the window."""
         self._sum = 0
         self._at: dict[float, int] = {}
 
     def add(self, sample: SecondSample) -> bool:
-        """The next second; False where it is too short to be one of a window."""
+        """Add the next sample; return False if it is too short to count in a window."""
         if self._window_s is None:
             self._take(sample, 1)
             self.seconds += sample.end - sample.start
@@ -83,17 +74,16 @@ class Stretch:
                 self._window.add(latencies, times)
 
     def mean(self) -> float:
-        """In µs."""
+        """Return the mean latency in µs."""
         return self._sum / self.ok
 
     def at(self, percent: float) -> float | None:
-        """A percentile that a threshold is about, in µs."""
+        """Return one of the thresholds' percentiles, in µs."""
         return self._at.get(percent)
 
 
 class _WindowCounts:
-    """Latencies that leave again, and their exact percentiles. They are counted in classes, too, so that only one class
-    must be looked through for each percentile."""
+    """Latency counts that support removal and exact percentiles. Coarse buckets narrow each percentile's search."""
 
     def __init__(self) -> None:
         self._counts: dict[int, int] = {}
@@ -112,7 +102,6 @@ class _WindowCounts:
                 del counts[took]
 
     def nearest_ranks(self, percents: Sequence[float]) -> list[int]:
-        """As `confman_tui.core.percentiles.nearest_ranks`."""
         classes = sorted(self._classes)
         not_greater = list(accumulate(map(self._classes.__getitem__, classes)))
         found = []

@@ -1,4 +1,4 @@
-"""Describes thresholds in words: their figures, their states, and why a run fails."""
+"""Formats thresholds: their values, their states, and why they fail a run."""
 
 from __future__ import annotations
 
@@ -23,8 +23,7 @@ _MOST_DIGITS = 9
 
 
 def value_words(value: float, unit: Unit, limit: float | None = None) -> str:
-    """A figure with its unit: ``48.1 ms``, ``1.62 s``, ``0.31 %``, ``1,234/s``, ``12``. It gets more digits if it would
-    otherwise look equal to the limit."""
+    """Format a value with its unit, adding digits if it would otherwise look equal to the limit."""
     if unit is Unit.COUNT:
         return f"{value:,.0f}" if value == int(value) else f"{value:,g}"
     factor, after = _scale(value, unit)
@@ -36,7 +35,6 @@ def value_words(value: float, unit: Unit, limit: float | None = None) -> str:
 
 
 def _scale(value: float, unit: Unit) -> tuple[float, str]:
-    """The divisor of the figure, and its unit as text."""
     if unit is Unit.SHARE:
         return 0.01, " %"
     if unit is Unit.PER_SECOND:
@@ -48,7 +46,6 @@ def _scale(value: float, unit: Unit) -> tuple[float, str]:
 
 
 def _digits(value: float, digits: int) -> str:
-    """A number with at least ``digits`` significant digits, and always all digits before the point."""
     if value == 0:
         return "0"
     before = len(str(int(abs(value)))) if abs(value) >= 1 else 0
@@ -57,7 +54,6 @@ def _digits(value: float, digits: int) -> str:
 
 
 def present_words(threshold: ThresholdResult) -> str:
-    """The present value, if there is one: ``48.1 ms``, ``not yet``, ``unknown``."""
     if threshold.value is None:
         return STATE_LABELS[threshold.state]
     words = value_words(threshold.value, threshold.unit, threshold.limit)
@@ -65,18 +61,15 @@ def present_words(threshold: ThresholdResult) -> str:
 
 
 def state_words(threshold: ThresholdResult) -> str:
-    """``failed at 61.2 ms (why)``."""
     why = f" ({one_line(threshold.why)})" if threshold.why else ""
     return f"{'failed at ' * (threshold.state is ThresholdState.BROKEN)}{present_words(threshold)}{why}"
 
 
 def threshold_line(threshold: ThresholdResult) -> str:
-    """``✖ write.p(99)<50ms: failed at 61.2 ms (why)``."""
     return f"{GLYPHS[threshold.state]} {one_line(threshold.expression)}: {state_words(threshold)}"
 
 
 def failure_words(threshold: ThresholdResult) -> str:
-    """Why a run fails for a threshold: ``threshold write.p(99)<50ms failed: 61.2 ms``."""
     name = one_line(threshold.expression)
     if threshold.state is ThresholdState.UNKNOWN:
         return f"threshold {name} is unknown: {one_line(threshold.why)}"
@@ -86,7 +79,6 @@ def failure_words(threshold: ThresholdResult) -> str:
 
 
 def count_words(thresholds: Sequence[ThresholdResult]) -> str:
-    """``3 thresholds passed``, or ``1 of 3 thresholds failed``; during a run, the state so far. Empty without any."""
     if not thresholds:
         return ""
     whole = len(thresholds)
@@ -105,7 +97,6 @@ def count_words(thresholds: Sequence[ThresholdResult]) -> str:
 
 
 def threshold_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """The lines below a table: a heading, and a line for each threshold of each run; empty without thresholds."""
     lines = [
         f"  {one_line(result.name, 40)}: {threshold_line(threshold)}"
         for result in results

@@ -1,8 +1,5 @@
-"""Encodes the session's events as lines of JSON, and decodes them.
-
-A line is ``[at, "SampleRecorded", {"scenario": …}]``: when it was emitted, the event's class, and its fields by name.
-Unknown fields, from later versions, are ignored; missing ones have their defaults.
-"""
+"""Encodes events as JSON lines, ``[at, "SampleRecorded", {fields}]``, and decodes them. Unknown fields, from later
+versions, are ignored; missing ones get their defaults."""
 
 from __future__ import annotations
 
@@ -21,26 +18,19 @@ from confman_tui.results.files.event_lines import UnknownEventError as UnknownEv
 from confman_tui.session.events import Event, SampleRecorded
 
 EVENT_TYPES: Mapping[str, type[Event]] = {kind.__name__: kind for kind in get_args(Event)}
-"""The classes of all events by their names in the file."""
 
 _LATENCY_BITS = 7
-"""Latencies of a second are grouped into classes, each one of 64 equal parts of a doubling, so at most 1.6 % wide.
-Exact values in µs would make the file ten times as large, and no graph would show the difference."""
+"""Latencies are stored in histogram buckets, 64 per doubling, so at most 1.6 % wide. Exact values would make the file
+ten times as large."""
 
 
 class EventCodec(LineDecoder):
-    """Encodes and decodes the lines of all events."""
-
     def __init__(self) -> None:
         super().__init__(EVENT_TYPES.values())
         self._encode = msgspec.json.Encoder(enc_hook=_plain).encode
 
     def encode(self, at: float, event: Event) -> bytes:
-        """The line of an event, without the line break.
-
-        Raises:
-            TypeError: it contains something other than plain values.
-        """
+        """Return the event's line, without a line break. Raises TypeError for values that JSON can't hold."""
         if isinstance(event, SampleRecorded) and event.sample.latencies:
             event = replace(event, sample=_classed(event.sample))
         line = (at, type(event).__name__, event)
@@ -70,7 +60,6 @@ def _plain(value: Any) -> Any:
 
 
 def _whole(value: Any) -> Any:
-    """The same text with each lone surrogate replaced by a question mark."""
     match value:
         case str():
             return value.encode("utf-8", "replace").decode()

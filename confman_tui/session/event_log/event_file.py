@@ -1,9 +1,7 @@
-"""A run's events as a file, ``events.ndjson.gz``, from which a run is replayed.
+"""Writes ``events.ndjson.gz``, from which a run is replayed: a header line, then one event per line.
 
-The first line is a header such as ``{"confman_tui_events": 1, "started": 1795449600.25, "program": "0.9.0"}``; each
-further line is an event in the format of `confman_tui.session.event_log.event_codec`. The gzip file (RFC 1952) has
-several members of whole lines each, so that damage costs at most the rest of one member. Each second the written lines
-are flushed, so that they can be read even after the program is killed.
+The gzip file (RFC 1952) has several members of whole lines, so damage costs at most the rest of one member. It is
+flushed every second, so it is readable even after the program is killed.
 """
 
 from __future__ import annotations
@@ -25,39 +23,26 @@ from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.events import Event
 
 FLUSH_S = 1.0
-"""Time between flushes, in seconds."""
 MEMBER_FLUSHES = 60
-"""Flushes per member of the gzip file."""
 MOST_WAITING = 200_000
-"""Most events that wait for a slow disk; further ones are dropped and counted."""
+"""Events beyond this are dropped and counted when the disk is slow."""
 _LEVEL = 3
-"""zlib's level: half the time of the default level for a tenth more bytes."""
+"""Half the time of zlib's default level, for a tenth more bytes."""
 _TOGETHER = 1_000
-"""Most events that are compressed at once."""
 _CLOSE_S = 5.0
-"""Longest wait for a disk that hangs at the end, in seconds."""
 
 
 class EventsWriter:
-    """Writes the events of one run. `write` takes less than a microsecond; once a second a separate thread encodes,
-    compresses and writes the events."""
+    """Writes one run's events. `write` takes under 1 µs; a thread encodes and compresses once a second."""
 
     def __init__(self, path: Path, started: float = 0.0, *, on_error: Callable[[str], object] | None = None) -> None:
-        """Create the file, replacing an earlier one.
-
-        Args:
-            path: the file.
-            started: when the run began, in seconds since the epoch.
-            on_error: called once, on the writer's thread, with one sentence when the file can't be written any more.
-
-        Raises:
-            ResultsError: the file can't be created.
-        """
+        """Create or replace the file, or raise ResultsError. ``started`` is in seconds since the epoch. ``on_error`` is
+        called once, on the writer's thread, with a message if writing fails later."""
         self.path = path
         self.error = ""
-        """Why nothing more is written, as a sentence; empty while all is well."""
+        """The error that ended writing; empty if there was none."""
         self.lost = 0
-        """Dropped events: the disk was too slow, or they could not be encoded."""
+        """The number of events dropped because the disk was too slow or they could not be encoded."""
         self._on_error = on_error
         self._codec = EventCodec()
         self._waiting: deque[tuple[float, Event]] = deque()
@@ -82,8 +67,7 @@ class EventsWriter:
         self._waiting.append((at, event))
 
     def close(self) -> None:
-        """Write the waiting events and close the file. Waits while there is progress, and at most 5 s for a disk that
-        hangs."""
+        """Write the queued events and close the file. Gives up after 5 s without progress."""
         self._end.set()
         left = -1
         while self._thread.is_alive() and left != (left := len(self._waiting)):

@@ -10,8 +10,7 @@ from confman_tui.session.event_log.event_codec import EventCodec
 
 
 class EventsReader(EventLines):
-    """Reads a file of events; see `EventLines`."""
+    """Reads and decodes a run's event file; raises as `EventLines` does."""
 
     def __init__(self, path: Path) -> None:
-        """Read the header; raises as `EventLines` does."""
         super().__init__(path, EventCodec())

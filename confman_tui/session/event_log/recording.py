@@ -1,4 +1,4 @@
-"""Records one kept run: its folder, and the events that the front end got during the run."""
+"""Records the events of a run in the run's folder."""
 
 from __future__ import annotations
 
@@ -20,16 +20,14 @@ from confman_tui.session.events import (
 )
 
 AFTERMATH_S = 5.0
-"""Events are recorded until this long after a run's end, to include an election's recovery and the cluster's return to
-normal."""
+"""Long enough to include the recovery from an election near the run's end."""
 
 
 CALM_EVERY_S = 30.0
-"""Seconds between two kept gauges of a calm watch."""
 
 
 class StateEvents:
-    """The latest event of each kind that describes a state; a run's file begins with them."""
+    """The latest event of each kind that describes a state; a run's event file begins with them."""
 
     _KINDS = (ConfigurationChanged, PhaseChanged, ClusterChanged, HealthChanged, WatchModeChanged, GeneratorWatched)
     """In the order in which a front end gets them."""
@@ -38,7 +36,6 @@ class StateEvents:
         self._latest: dict[type, Event] = {}
 
     def take(self, event: Event) -> None:
-        """Keep an event if it is of one of these kinds."""
         if isinstance(event, self._KINDS):
             self._latest[type(event)] = event
 
@@ -47,16 +44,13 @@ class StateEvents:
 
 
 class Sparse:
-    """Chooses what is kept of a watch: every change, but of what a calm cluster says again and again only a little, so
-    that a week of it stays small."""
+    """Thins out the events of ``watch`` to keep a week small: every change, but few unchanged gauges."""
 
     def __init__(self) -> None:
         self._alert = True
         self._kept: dict[str, float] = {}
-        """When a gauge was last kept, by its name or by the node that it is about."""
 
     def keeps(self, at: float, event: Event) -> bool:
-        """Whether to keep the event."""
         match event:
             case WatchModeChanged(alert):
                 self._alert = alert
@@ -80,7 +74,7 @@ class Sparse:
 
 
 class Recording:
-    """Used on the session's loop."""
+    """Writes a run's events to its folder. Used on the session's loop."""
 
     def __init__(
         self,
@@ -91,14 +85,8 @@ class Recording:
         *,
         sparse: bool = False,
     ) -> None:
-        """
-        Args:
-            folder: of the run.
-            at: the run's start.
-            before: the state before it.
-            complain: called on any thread with a sentence if events can't be written.
-            sparse: whether only what `Sparse` chooses is kept.
-        """
+        """Start with the state events in ``before``. ``on_error`` is called on any thread if events can't be written.
+        ``sparse`` applies `WatchEventFilter`."""
         self.folder = folder
         self._sparse = Sparse() if sparse else None
         self._ends: float | None = None
@@ -111,7 +99,6 @@ class Recording:
             self.write(at, event)
 
     def write(self, at: float, event: Event) -> None:
-        """Record an event with the present time."""
         if self._events is not None and (self._sparse is None or self._sparse.keeps(at, event)):
             self._events.write(at, event)
 
@@ -121,11 +108,9 @@ class Recording:
             self._ends = at + AFTERMATH_S
 
     def is_over(self, at: float) -> bool:
-        """Whether those seconds are over."""
         return self._ends is not None and at >= self._ends
 
     def close(self) -> None:
-        """Finish the file."""
         events, self._events = self._events, None
         if events is not None:
             events.close()

@@ -1,9 +1,7 @@
 """Replays a recorded run as a source of events, in place of a session.
 
-`RecordedEvents` has the lines of a run's ``events.ndjson.gz`` and decodes them on demand. `ReplayClock` is the time
-shown on the screen. `ReplaySession` returns the events that are due at that time, and refuses all commands that would
-affect a cluster. `confman_tui.tui.replay.app.ReplayApp` is the screen. The live screen starts a replay as a separate
-program (`confman-tui replay ID`), so that it neither affects the session nor takes CPU from the load.
+The live TUI starts a replay as a separate program (`confman-tui replay ID`), so that it neither affects the session nor
+takes CPU from the load.
 """
 
 from __future__ import annotations
@@ -26,18 +24,14 @@ SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)
 """Seconds of the recording per second."""
 REFUSED = "This is a replay: it is not connected to a cluster."
 LONGEST_IDLE_S = 86_400.0
-"""A period of this length without any event means that a time is damaged."""
+"""A longer gap between two events means that a timestamp is damaged."""
 
 
 class RecordedEvents:
     """The events of a run. Lines are read once and decoded on demand, because most are needed only briefly."""
 
     def __init__(self, path: Path) -> None:
-        """Read the file.
-
-        Raises:
-            ResultsError: it can't be read, or holds no event.
-        """
+        """Read the file. Raises ResultsError if it is unreadable or has no events."""
         self._reader = EventsReader(path)
         self._lines: list[EventLine] = []
         self._times = array("d")
@@ -60,25 +54,24 @@ class RecordedEvents:
 
     @property
     def seconds(self) -> float:
-        """Its length in seconds."""
         return self.end - self.start
 
     @property
     def remark(self) -> str:
-        """What was left out, as a sentence; empty if nothing was. Complete once all events were decoded."""
+        """A sentence on the events that were skipped, or "". Complete once all events were decoded."""
         return self._reader.remark
 
     def count_until(self, at: float) -> int:
-        """The number of events up to and including this time."""
+        """Return the number of events up to and including this time."""
         return bisect_right(self._times, at)
 
     def events(self, first: int, stop: int) -> Iterator[tuple[float, Event]]:
-        """(time, event) of these events, by their numbers from 0; unreadable ones are left out."""
+        """Yield (time, event) for this range of indexes, skipping unreadable events."""
         for _, at, event in self.numbered(first, stop):
             yield at, event
 
     def numbered(self, first: int, stop: int) -> Iterator[tuple[int, float, Event]]:
-        """The same with each event's number."""
+        """Yield (index, time, event) for this range of indexes, skipping unreadable events."""
         for number in range(first, min(stop, len(self._lines))):
             if number in self._failed:
                 continue
@@ -89,17 +82,16 @@ class RecordedEvents:
                 self.leave_out(number, error)
 
     def leave_out(self, number: int, error: ValueError) -> None:
-        """Leave out an event from now on that is unreadable or makes no sense, and count it."""
+        """Count an unreadable or invalid event, and skip it from now on."""
         if number not in self._failed:
             self._failed.add(number)
             self._reader.count(error)
 
 
 class ReplayClock:
-    """The recording's time that is shown now. Stops at the recording's end."""
+    """The playback time of a replay, in seconds since the epoch. Stops at the recording's end."""
 
     def __init__(self, start: float, end: float, real: Clock = now) -> None:
-        """``real``: the real clock, in seconds."""
         self.start, self.end = start, end
         self._real = real
         self._anchor = (real(), start)
@@ -114,22 +106,18 @@ class ReplayClock:
 
     @property
     def position(self) -> float:
-        """Seconds from the recording's start."""
         return self() - self.start
 
     @property
     def speed(self) -> float:
-        """The speed: seconds of the recording per second."""
         return self._speed
 
     @property
     def paused(self) -> bool:
-        """Whether the user paused it."""
         return self._paused
 
     @property
     def ended(self) -> bool:
-        """Whether it has reached the end."""
         return self() >= self.end
 
     def seek(self, at: float) -> None:
@@ -137,7 +125,6 @@ class ReplayClock:
         self._anchor = (self._real(), min(max(at, self.start), self.end))
 
     def pause(self, paused: bool = True) -> None:
-        """Pause or continue."""
         self.seek(self())
         self._paused = paused
 
@@ -152,23 +139,21 @@ class ReplayClock:
 
 
 class ReplaySession:
-    """Implements `confman_tui.session.commands.SessionCommands` without a session: `due` returns the recorded events,
-    and each command that would affect a cluster is answered with a notice."""
+    """The `SessionCommands` of a replay: `due` returns recorded events, and commands are refused."""
 
     def __init__(self, recording: RecordedEvents, clock: ReplayClock) -> None:
         self.recording = recording
         self.clock = clock
         self._given = 0
-        """Number of events returned by `due` or skipped by `seek`."""
         self._sink: Sink | None = None
 
     def due(self) -> Iterator[tuple[float, Event]]:
-        """(time, event) of the events that the clock has reached since the last call."""
+        """Yield (time, event) for the events that the clock has reached since the last call."""
         first, self._given = self._given, max(self._given, self.recording.count_until(self.clock()))
         return self.recording.events(first, self._given)
 
     def seek(self, at: float) -> int:
-        """Go to this moment: only later events are due from now on. Returns the number of earlier ones."""
+        """Jump to this time, so that only later events are due. Returns the number of earlier events."""
         self.clock.seek(at)
         self._given = self.recording.count_until(self.clock())
         return self._given
@@ -177,7 +162,7 @@ class ReplaySession:
         if self._sink is not None:
             self._sink(NoticeGiven(Level.WARNING, REFUSED, self.clock()))
 
-    # -- commands of the screen
+    # -- commands of the TUI
 
     run_scenarios = stop = choose_tier = override = change_rate = vary = set_routing = sweep = find_capacity = (
         put_back
@@ -185,31 +170,23 @@ class ReplaySession:
     seed_after_all = remove_leftovers = retry = start_demo = cause_fault = revive = drill = compare_data = _refuse
 
     def start(self, sink: Sink) -> None:
-        """Only notices go to ``sink``; the app takes events by `due`."""
+        """Send refusal notices to ``sink``; the app fetches recorded events with `due`."""
         self._sink = sink
 
     def note_screen_lag(self, seconds: float) -> None:
         """Ignored: nothing is measured."""
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
-        """Refused.
-
-        Raises:
-            FaultRefusedError: always.
-        """
         raise FaultRefusedError(REFUSED)
 
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
-        """Refused, as `preview_fault` is."""
         raise FaultRefusedError(REFUSED)
 
     def quit(self) -> None:
         """Nothing runs."""
 
     def leave_behind(self) -> str:
-        """Empty: there is nothing to leave behind."""
         return ""
 
     def join(self, timeout_s: float) -> bool:
-        """Returns at once: there is nothing to wait for."""
         return True

@@ -1,8 +1,4 @@
-"""Watches one cluster, and turns polls, changes of the view and the stream of writes into events.
-
-It connects the cluster package (polls, facts, writes) with the front ends, the engine's targets and the election meter.
-Used on the event loop that starts it.
-"""
+"""Monitors one cluster: turns polls, view changes and the write stream into events. Used on one event loop."""
 
 from __future__ import annotations
 
@@ -48,63 +44,56 @@ from confman_tui.systems import SYSTEMS
 from confman_tui.systems.signs import signs_of
 
 DRAIN_S = 0.2
-"""Seconds between two drains of the stream of writes while the watch is alert or there is no run."""
+"""How often the write stream is drained during fast polling and outside runs."""
 CALM_DRAIN_S = 0.5
-"""The same in a calm run, where each wake-up of this loop holds up a request."""
+"""Longer in a run without trouble, where each wake-up of this loop delays a request."""
 GAUGE_S = 1.0
-"""Seconds between two events about an unchanged view, whose latencies always change."""
 ALERT_WITHIN_S = 0.3
-"""Longest delay of a fault while the watch becomes alert, so that the moment before it is known precisely."""
+"""The longest delay of a fault while fast polling starts, so that the state before it is known precisely."""
 SETTLE_WITHIN_S = 8.0
 """Enough for two checks to time out, or for an applied index to stand still for too long."""
 LAG_S, CALM_LAG_S = 0.25, 0.5
-"""Interval of the timer that measures this loop's lag; in a calm run it is `CALM_DRAIN_S`."""
 
 
 class ChangeListener(Protocol):
     """Gets changes of the cluster before the front ends do. Called on the monitor's loop; must return at once."""
 
-    def on_view(self, view: ClusterView) -> None:
-        """A poll ended, with this view as the result."""
+    def on_view(self, view: ClusterView) -> None: ...
 
-    def on_fact(self, fact: Fact) -> None:
-        """The cluster changed."""
+    def on_fact(self, fact: Fact) -> None: ...
 
     def on_poll(self, poll: Poll) -> None:
-        """A poll ended, and all its changes were reported."""
+        """Handle a poll, after all its changes were reported."""
 
     def on_writes(self, drained: Drained) -> None:
-        """The stream of writes was drained, which happens several times a second."""
+        """Handle newly drained writes; called several times a second."""
 
 
 class Monitor:
-    """Polls the nodes and probes writes from `start` to `stop`."""
+    """Polls the nodes and probes writes from `start` to `stop`, and emits what it observes."""
 
     listener: ChangeListener
     """Set before `start`."""
     booking = False
     """Whether the probe's writes have their own keys and are recorded."""
     open_window: WriteWindow | None = None
-    """The present period without writes, if there is one."""
+    """The current write downtime, if any."""
     loop_lag_s = 0.0
-    """The last delay of this loop's timer, in seconds."""
     windows: list[WriteWindow]
-    """Periods without writes that ended since the last run began."""
+    """Periods of write downtime that ended since the last run began."""
     metrics: MetricsHistory
     """The nodes' own metrics, if they have any."""
     register_listeners: list[Callable[[Operation], None]]
     """Called with each finished operation on a register; must return at once."""
     _worst_lag_s = 0.0
     _stood_still = (0.0, 0.0)
-    """From when to when this process last did not run for a noticeable time."""
+    """Start and end of the last noticeable freeze of this process."""
     _view_emitted_at = 0.0
     _loop: asyncio.AbstractEventLoop | None = None
     _untrusted: dict[str, str]
     """Nodes whose certificate is not accepted, with the reason."""
     _lacking = ""
-    """What this machine lacks, so that it can't poll the nodes; empty once a poll was sent again."""
     _alerted: asyncio.Event
-    """Set when the watch becomes alert, so that the stream of writes is drained more often."""
 
     def __init__(
         self,
@@ -113,13 +102,7 @@ class Monitor:
         on_view: Callable[[ClusterView], None],
         clock: Clock = now,
     ) -> None:
-        """
-        Args:
-            options: which nodes are watched, and how.
-            emit: takes the events.
-            on_view: gets the view after each poll, before anybody else.
-            clock: the clock for all times.
-        """
+        """Prepare to poll. ``on_view`` gets the view after each poll, before any other listener."""
         self.names = short_names(options.nodes)
         self.facts = SYSTEMS[options.access.system].facts
         self.windows = []
@@ -151,14 +134,10 @@ class Monitor:
         self._changed = asyncio.Event()
         self._alerted = asyncio.Event()
 
-    # -- life
+    # -- start and stop
 
     async def start(self) -> None:
-        """Begin to poll. The probe begins with `Observer.start_probe`, when writing is allowed to.
-
-        Raises:
-            ClusterError: the process that polls can't be started.
-        """
+        """Start polling, but not the write probe. Raises ClusterError if the polling process can't be started."""
         self._loop = asyncio.get_running_loop()
         await self.observer.start()
         self._tasks = [
@@ -167,17 +146,16 @@ class Monitor:
         ]
 
     async def stop(self) -> None:
-        """End everything and close the connections."""
         for task in self._tasks:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
         self._tasks = []
         await self.observer.stop()
 
-    # -- how closely it watches
+    # -- polling speed
 
     async def watch_closely(self, reason: str) -> None:
-        """Make the watch alert before a fault; returns once it has polled each node while alert, or after 0.3 s."""
+        """Start fast polling before a fault; returns once each node was polled again, or after 0.3 s."""
         before = self.observer.polls
         self.observer.sign(reason)
         with contextlib.suppress(TimeoutError):
@@ -207,7 +185,7 @@ class Monitor:
         self._emit(MetricsScraped(scrape))
 
     def watch_use(self) -> WatchUse:
-        """The watch's intervals, and the load that it has put on the cluster so far."""
+        """Return the polling intervals and the load that monitoring has put on the cluster so far."""
         observer = self.observer
         return WatchUse(self.pace, observer.polls, observer.probe_writes, observer.alert_seconds(), observer.scrapes)
 
@@ -215,29 +193,27 @@ class Monitor:
 
     @property
     def membership(self) -> Membership:
-        """The cluster's present members."""
         return self.machine.membership
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """All endpoints. With ``--discover`` they can become more."""
+        """All endpoints; ``--discover`` may add more."""
         return self.machine.membership.endpoints
 
     @property
     def view(self) -> ClusterView:
-        """The present view of the cluster."""
         return self.machine.view(self._clock())
 
     def live(self) -> tuple[str, ...]:
-        """Nodes that answer, or all if none does, so that a revival is noticed."""
+        """Return the responding nodes, or all nodes if none responds, so that a recovery is noticed."""
         return self.answering() or self.nodes
 
     def answering(self) -> tuple[str, ...]:
-        """Nodes whose last answer was valid. Any thread."""
+        """Return the nodes whose last response was valid. Thread-safe."""
         return self.view.answering
 
     def describe(self) -> str:
-        """The cluster's state in one line, for a user who waits for a leader."""
+        """Describe the cluster's state in one line, for a user who waits for a leader."""
         view = self.view
         parts = []
         for node in view.nodes:
@@ -262,15 +238,12 @@ class Monitor:
 
     @property
     def alert(self) -> bool:
-        """Whether the nodes are polled often, because something was wrong."""
         return self.observer.alert
 
     async def wait_until_calm(self, deadline_s: float, stopped: Callable[[], bool]) -> None:
-        """Wait until the watch is calm, at most until the deadline or a stop."""
         await self.wait_for(lambda view: not self.alert or stopped(), deadline_s)
 
     async def wait_all_polled(self, deadline_s: float) -> None:
-        """Wait until each node was polled once, or the deadline has passed."""
         await self.wait_for(lambda view: all(node.state is not NodeState.UNKNOWN for node in view.nodes), deadline_s)
 
     async def settled_health(self, stopped: Callable[[], bool] = bool) -> ClusterHealth:
@@ -287,7 +260,7 @@ class Monitor:
         return self.health.refresh(self.view)
 
     def refuse_foreign(self) -> None:
-        """Raise ClusterError if a node's certificate is not accepted, or if its answers are not Confman's."""
+        """Raise ClusterError if a node's certificate is not accepted, or the node is not the expected system."""
         for url, why in self._untrusted.items():
             raise ClusterError(f"no connection to {url}: {why}")
         for node in self.view.nodes:
@@ -295,14 +268,13 @@ class Monitor:
                 raise NotConfmanError(f"{node.node} is not a {self.facts.title} node: it {node.detail}")
 
     def start_booking(self) -> None:
-        """Start to record writes, the probe's included, because a run begins whose writes will be verified."""
+        """Start recording writes, including the probe's, for a run that will be verified."""
         self.windows = []
         self._book(True)
         self.observer.scrape_all()
 
     def stop_booking(self) -> OperationLog:
-        """End the recording, and return the writes since `start_booking`. The probe continues, but overwrites a single
-        key, since its writes are not verified any more."""
+        """Stop recording and return the recorded writes. The probe goes on, but overwrites a single key."""
         return self._book(False)
 
     def _book(self, booking: bool) -> OperationLog:
@@ -365,7 +337,6 @@ class Monitor:
         self.listener.on_writes(drained)
 
     def _is_calm_run(self) -> bool:
-        """Whether a run is in progress without any trouble."""
         return self.booking and not self.observer.alert and self.open_window is None
 
     async def _drain_forever(self) -> None:
@@ -388,6 +359,5 @@ class Monitor:
                 self._stood_still = (self._clock() - self.loop_lag_s, self._clock())
 
     def take_loop_lag(self) -> float:
-        """The greatest delay of this loop's timer since the last call, in seconds."""
         worst, self._worst_lag_s = self._worst_lag_s, 0.0
         return worst

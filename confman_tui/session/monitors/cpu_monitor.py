@@ -1,8 +1,7 @@
 """Measures once a second the CPU used by this program, its machine and the nodes on it.
 
-To avoid disturbing the load, a reading consists of a few small files in ``/proc``, read on a helper thread. Slow work
-(finding the processes behind the nodes' ports, and this program's children) is done rarely, and again when a process is
-gone, because a restarted node has another pid.
+To spare the load, a helper thread reads only a few files in ``/proc``. The slow search for child and node processes is
+rare, and is repeated when a process is gone, since a restarted node has another pid.
 """
 
 from __future__ import annotations
@@ -31,13 +30,12 @@ LEAD_S = 0.03
 """A reading is taken this long before the end of the run's second, so that it is ready when the sample comes."""
 LEAST_WAIT_S = 0.25
 CHILDREN_EVERY_S = 5.0
-"""Seconds between two searches for this program's child processes."""
 LEAST_SEARCH_S, MOST_SEARCH_S = 3.0, 60.0
-"""Seconds until the first search for a node's process is repeated; doubled after each failed one."""
+"""The interval doubles after each failed search for a node's process."""
 PREPARE_S = 0.5
-"""Longest wait of a run for a search, which may hang on a name server."""
+"""How long a run waits for a process search, which may hang on DNS."""
 SCREEN_LAG_EVERY_S = 1.5
-"""The screen reports its lag about once a second; a longer silence than this also counts as lag."""
+"""The TUI reports its lag about once a second; a longer silence than this also counts as lag."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +43,6 @@ class CpuReading:
     """CPU used since the previous reading."""
 
     seconds: float
-    """The seconds since then."""
     machine: float | None
     """Share of all cores."""
     program: float | None
@@ -75,15 +72,8 @@ class CpuMeter:
         load_thread: Callable[[], int | None] = lambda: None,
         monotonic: Callable[[], float] = time.monotonic,
     ) -> None:
-        """
-        Args:
-            nodes: base URLs.
-            own_pids: returns the nodes' pids for the demo cluster; None: the processes behind the nodes' ports are
-                searched.
-            answering: returns the nodes that answer now; only their processes are searched.
-            load_thread: the system's number of the thread that makes the load.
-            monotonic: a monotonic clock in seconds; replaced in tests.
-        """
+        """``own_pids`` returns the demo nodes' pids; if it is None, the processes behind the ports of the responding
+        nodes are looked up. ``load_thread`` returns the native ID of the load's thread."""
         self._nodes = tuple(nodes)
         self._own_pids = own_pids
         self._answering = answering
@@ -104,7 +94,7 @@ class CpuMeter:
         """CPU seconds of each process at the last reading, by pid."""
 
     def read(self) -> CpuReading:
-        """CPU since the last call; the first call only takes the starting values."""
+        """Return the CPU use since the last call; the first call only takes the starting values."""
         at = self._monotonic()
         self._find_nodes(at)
         if at - self._children_at >= CHILDREN_EVERY_S:
@@ -151,7 +141,7 @@ class CpuMeter:
         return min(1.0, max(0.0, (busy - before[1]) / (whole - before[0])))
 
     def look_again(self) -> None:
-        """Search for this program's children at the next reading, because there may be new ones. Any thread."""
+        """Search for this program's child processes at the next reading. Thread-safe."""
         self._children_at = -math.inf
 
     def _find_children(self) -> None:
@@ -198,7 +188,7 @@ def _read_all(processes: dict[_Key, psutil.Process], spent: dict[int, float]) ->
 
 
 def _cpu_s(process: psutil.Process) -> float | None:
-    """CPU seconds that a process has used; None if it is gone or a zombie."""
+    """Return the CPU seconds that a process has used; None if it is gone or a zombie."""
     try:
         with process.oneshot():
             if process.status() == psutil.STATUS_ZOMBIE:
@@ -210,18 +200,11 @@ def _cpu_s(process: psutil.Process) -> float | None:
 
 
 class GeneratorWatch:
-    """Takes a reading every second from `start` to `stop`. Used on the session's loop."""
+    """Emits the load generator's CPU use and event-loop lag every second. Used on the session's loop."""
 
     def __init__(self, meter: CpuMeter, loop_lag: Callable[[], float], emit: Sink, *, clock: Clock = now) -> None:
-        """
-        Args:
-            meter: reads the CPU, on a helper thread.
-            loop_lag: returns the longest delay of the session's loop since its last call, in seconds.
-            emit: takes the readings.
-            clock: the clock for their times.
-        """
+        """``loop_lag`` returns the session loop's max lag since its last call, in seconds."""
         self.latest: GeneratorSample | None = None
-        """The last reading; None before the first."""
         self._meter = meter
         self._loop_lag = loop_lag
         self._emit = emit
@@ -233,19 +216,17 @@ class GeneratorWatch:
         self._task: asyncio.Task[None] | None = None
 
     def start(self) -> None:
-        """Begin."""
         self._phase = self._clock()
         self._task = asyncio.create_task(self._watch(), name="generator watch")
 
     async def stop(self) -> None:
-        """End."""
         task, self._task = self._task, None
         if task is not None:
             task.cancel()
             await asyncio.gather(task, return_exceptions=True)
 
     def note_screen_lag(self, seconds: float) -> None:
-        """Take the screen's reported lag. Any thread; called about once a second."""
+        """Record the TUI's event-loop lag. Thread-safe; called about once a second."""
         self._screen = (self._clock(), seconds)
 
     async def prepare_run(self) -> None:
@@ -263,7 +244,7 @@ class GeneratorWatch:
         self._wake.set()
 
     def align(self, at: float) -> None:
-        """Note the end of a run's second: further readings are taken shortly before such moments."""
+        """Schedule further readings just before the end of each of the run's seconds; ``at`` is such an end."""
         self._phase = at - LEAD_S
 
     async def _watch(self) -> None:

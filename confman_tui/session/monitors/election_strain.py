@@ -1,5 +1,4 @@
-"""What strained the nodes around a spurious election, according to their metrics: slow heartbeat rounds, slow flushes
-to the disk, a snapshot. Pure."""
+"""Explains spurious elections from node metrics: slow heartbeats, slow WAL fsyncs, snapshots. No I/O."""
 
 from __future__ import annotations
 
@@ -12,11 +11,11 @@ from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 
 GIVEN_UP_S = 15.0
-"""Metrics that are missing this long after an election won't come: three scrapes of a calm watch."""
+"""Metrics still missing this long after an election won't come: three scrapes at the normal interval."""
 
 
 class ElectionStrain:
-    """Adds to the evidence of spurious elections. The metrics of that time may come after the election's figures."""
+    """Adds node metrics, which may arrive late, to the evidence of spurious elections."""
 
     def __init__(self, metrics: MetricsHistory) -> None:
         self._metrics = metrics
@@ -24,8 +23,7 @@ class ElectionStrain:
         """The elections for which the old leader's metrics are still missing, by origin."""
 
     def explained(self, election: Election) -> Election:
-        """The same election, with what strained the old and the new leader if it is spurious and this is already
-        known."""
+        """Return the election, with the leaders' strain added if it is spurious and the metrics have arrived."""
         if election.cause is not ElectionCause.SPURIOUS or election.old_leader is None:
             return election
         self._waiting.pop(election.origin, None)
@@ -43,7 +41,7 @@ class ElectionStrain:
         return replace(election, evidence="; ".join([election.evidence, *found]))
 
     def late(self, now: float) -> tuple[Election, ...]:
-        """The elections that could not be explained before now, as `explained` returns them."""
+        """Return the elections whose metrics have arrived since they were reported, with the evidence added."""
         ready = []
         for election in tuple(self._waiting.values()):
             if now - _stood(election) > GIVEN_UP_S:
@@ -53,7 +51,7 @@ class ElectionStrain:
         return tuple(ready)
 
     def _words(self, node: str, name: str, stood: float) -> str:
-        """``on the old leader a heartbeat round took 500 to 812 ms, in the 6 s around it``; empty without strain."""
+        """Return text such as ``on the old leader a heartbeat round took 812 ms``; empty without strain."""
         strain = self._metrics.strain(node, stood - LOOK_BACK_S, stood)
         span = self._metrics.activity(node, stood - LOOK_BACK_S, stood)
         if strain is None or span is None:
@@ -81,5 +79,4 @@ def _slow_words(what: str, slow: Durations | None) -> list[str]:
 
 
 def _stood(election: Election) -> float:
-    """When a higher term was first seen."""
     return election.origin + (election.term_s or 0.0)

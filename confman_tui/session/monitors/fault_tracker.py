@@ -1,4 +1,4 @@
-"""Injects and undoes faults for keys, schedules and drills, and reports each step of their life cycles."""
+"""Injects and undoes faults for key presses, schedules and drills, and reports each step of their life cycle."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _KEEP_FAST_EVERY_S = 1.0
 
 
 class FaultTracker:
-    """Used on the session's loop. `FaultCaused` is emitted only for what really happened, with its observed time."""
+    """Injects faults and emits `FaultCaused` when they are observed. Used on the session's loop."""
 
     def __init__(self, monitor: Monitor, injector: FaultInjector, returns: ReturnMeter, emit: Sink) -> None:
         self.injector = injector
@@ -40,7 +40,7 @@ class FaultTracker:
         self._leaderless_since: float | None = None
 
     async def expect(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
-        """Start polling fast, and prepare a fault on the nodes that ``target`` means at present."""
+        """Start fast polling, and prepare a fault on the nodes that ``target`` currently refers to."""
         listed = [node for node in nodes if node in self.log.view.membership.endpoints]
         await asyncio.gather(
             self._monitor.watch_closely(f"{kind} of {target}, by {by}"),
@@ -63,11 +63,7 @@ class FaultTracker:
         return request
 
     def revive(self, *, by: str) -> None:
-        """Undo all faults.
-
-        Raises:
-            FaultRefusedError: there is none, or one could not be undone (all others were).
-        """
+        """Undo all faults that can be undone. Raises FaultRefusedError if there is none, or if one fails."""
         done, failed = self.injector.revive(by)
         for request in done:
             self._requested(request)
@@ -77,7 +73,6 @@ class FaultTracker:
             raise FaultRefusedError("no node is down, paused or isolated by this program")
 
     def on_view(self, view: ClusterView) -> None:
-        """A poll ended."""
         self.log.observe(view)
         self._report_changes()
         self._undo_if_leaderless(view)
@@ -107,7 +102,7 @@ class FaultTracker:
                     self.cause(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by)
 
     def unsettled(self) -> list[FaultCycle]:
-        """The faults whose effect or recovery is still expected."""
+        """Return the faults whose effect or recovery is still expected."""
         return [cycle for cycle in self.log.open() if cycle.pending or cycle.recovering]
 
     async def settle(self, stopped: Callable[[], bool], limit_s: float) -> None:
@@ -115,7 +110,7 @@ class FaultTracker:
         await self._monitor.wait_for(lambda view: stopped() or not self.unsettled(), limit_s)
 
     def left_down(self) -> list[ExitReason]:
-        """For the program's end: the nodes whose process we ended and that are not running again."""
+        """Return an exit reason for each node whose process this program ended and that is not running again."""
         return [
             ExitReason(
                 EXIT_UNAVAILABLE if report.failed_to_return(cycle) else EXIT_OK,

@@ -1,4 +1,4 @@
-"""Emits the cluster's health: at once when it changes, and otherwise now and then."""
+"""Emits the cluster's health: at once when it changes, and otherwise periodically."""
 
 from __future__ import annotations
 
@@ -17,10 +17,9 @@ UNDER_LOAD_EVERY_S = 5.0
 
 
 class HealthMonitor:
-    """Used on the session's loop."""
+    """Assesses the cluster's health from polls and emits `HealthChanged`. Used on the session's loop."""
 
     def __init__(self, limits: HealthLimits, emit: Sink, *, checks: bool = False, links: bool = False) -> None:
-        """See `HealthTracker`."""
         self.tracker = HealthTracker(limits, checks=checks, links=links)
         self._first_poll_at = inf
         self.current: ClusterHealth | None = None
@@ -28,7 +27,6 @@ class HealthMonitor:
         self._emit = emit
 
     def on_poll(self, poll: Poll, view: ClusterView, *, view_changed: bool, under_load: bool) -> None:
-        """Take a poll and the view that results from it."""
         urgent = self.tracker.take_poll(poll) or view_changed
         if self.current is None:
             self._first_poll_at = min(self._first_poll_at, view.at)
@@ -41,7 +39,6 @@ class HealthMonitor:
             self.refresh(view)
 
     def refresh(self, view: ClusterView) -> ClusterHealth:
-        """Assess and emit the health now."""
         before, health = self.current, self.tracker.assess(view)
         self.current = health
         old = {finding.key: finding for finding in before.findings} if before is not None else {}

@@ -1,7 +1,4 @@
-"""Incidents of the cluster: follows faults, and measures elections and nodes' returns.
-
-It gets the monitor's observations, and reports incidents to the front ends and to the present run.
-"""
+"""Follows faults, measures elections and node recoveries, and reports them to the front end and the run."""
 
 from __future__ import annotations
 
@@ -35,7 +32,7 @@ from confman_tui.session.monitors.stall_log import StallLog
 
 
 class IncidentTracker:
-    """Used on the session's loop, except for its ``injector``, which any thread may ask."""
+    """The monitor's `ChangeListener`. Used on the session's loop, except for the thread-safe ``injector``."""
 
     def __init__(
         self,
@@ -44,19 +41,12 @@ class IncidentTracker:
         emit: Sink,
         clock: Clock,
     ) -> None:
-        """
-        Args:
-            monitor: watches the cluster.
-            injector: causes the faults.
-            emit: takes the events.
-            clock: the clock for all times.
-        """
         self._monitor = monitor
         self.injector = injector
         self._emit = emit
         self._clock = clock
         self.availability: ReadAvailability | None = None
-        """How the nodes serve reads in the present run; None without one."""
+        """How the nodes serve reads in the current run; None outside a run."""
         facts = monitor.facts
         self._meter = ElectionMeter(
             injector.log, monitor.book.stream, facts.longest_election_timeout_s, transfers=facts.transfers_leadership
@@ -67,13 +57,11 @@ class IncidentTracker:
         self._stalling: dict[float, Election] = {}
         """By origin, the elections whose client stall is not known yet."""
         self.elections: list[Election] = []
-        """All measured on this cluster, with their latest figures."""
         self._returns = ReturnMeter(monitor.book.stream)
         monitor.listener = self
         monitor.register_listeners.append(self._on_register)
         self.tracker = FaultTracker(monitor, injector, self._returns, emit)
         self.returns: list[NodeReturn] = []
-        """All measured on this cluster, with their latest figures."""
 
     @property
     def faults(self) -> list[Fault]:
@@ -83,7 +71,6 @@ class IncidentTracker:
     # -- observations
 
     def on_poll(self, poll: Poll) -> None:
-        """A poll ended, and all its changes were reported."""
         self.tracker.log.polled(poll)
         self._meter.polled(poll)
         self._returns.polled(poll, self._monitor.view)
@@ -96,20 +83,17 @@ class IncidentTracker:
             self.availability.read(operation)
 
     def on_view(self, view: ClusterView) -> None:
-        """The view may have changed."""
         self.tracker.on_view(view)
         self._meter.agreed(self._monitor.machine.agreed_on, self._monitor.machine.agreed_since)
         self._meter.viewed(view)
 
     def on_fact(self, fact: Fact) -> None:
-        """The cluster changed."""
         self._report(self._meter.fact(fact))
         if (election := self._meter.unfinished()) is not None:
             self._returns.election(election, over=False)
             self._emit(ElectionAdvanced(election))
 
     def on_writes(self, drained: Drained) -> None:
-        """The stream of writes was drained."""
         self._report(self._meter.tick(drained.at))
         if self.stalls.idle and not self._monitor.booking:
             self._report_stalls(final=True)
@@ -119,7 +103,6 @@ class IncidentTracker:
             self._report_return(returned)
 
     def on_sample(self, sample: SecondSample) -> None:
-        """A second of a run ended."""
         for start, end, ok, failed in sample.reads_within:
             self._meter.reads(start, end, ok, failed)
         self.stalls.add(sample)
@@ -135,7 +118,7 @@ class IncidentTracker:
                 self._emit(ElectionMeasured(election, stall_ended=True))
 
     def load_changed(self) -> None:
-        """Writers started or stopped: throughput before and after can't be compared."""
+        """Note that writers started or stopped, so that throughput before and after is not compared."""
         at = self._clock()
         self._meter.load_changed(at)
         self._stuck.load_ended = True
@@ -144,7 +127,7 @@ class IncidentTracker:
         self._returns.load_changed(at)
 
     def unfinished(self) -> Election | None:
-        """The election in progress, as far as it is known."""
+        """Return the election in progress, as far as it is known."""
         return self._meter.unfinished()
 
     def _report(self, elections: Sequence[Election], *, explained: bool = False, freed: bool = False) -> None:
@@ -164,7 +147,7 @@ class IncidentTracker:
             self._emit(ElectionMeasured(election, explained, freed))
 
     def return_of(self, ended: Fault) -> NodeReturn | None:
-        """What followed when that ended a fault, as far as it is known; None: it ended none."""
+        """Return the recovery that followed this undo, as far as it is known; None if it ended no fault."""
         held = next((held for held in self.returns if (held.node, held.at) == (ended.node, ended.at)), None)
         return held or self._returns.so_far(ended)
 

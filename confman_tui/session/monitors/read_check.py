@@ -28,23 +28,20 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 SLOTS_PER_SECOND = 20
 EMIT_S = 0.5
-"""Seconds between two events about reads."""
 QUIET_S = 5.0
 """After this long without a stale read, the next one begins a new period."""
 
 
 def pace_of(settings: Settings) -> RegisterPace:
-    """How often registers are written and read."""
     return RegisterPace(reads_per_s=settings.register_reads, writes_per_s=settings.register_writes)
 
 
 class ReadCheck:
-    """Used on the session's loop. Registers are written and read from `begin` to `stop`."""
+    """Writes and reads registers from `begin` to `stop` to detect stale reads. Used on the session's loop."""
 
     def __init__(
         self, settings: Settings, monitor: Monitor, faults: Callable[[], Sequence[Fault]], emit: Sink, clock: Clock
     ) -> None:
-        """``faults`` returns all faults on this cluster, in order."""
         self._settings = settings
         self._monitor = monitor
         self._faults = faults

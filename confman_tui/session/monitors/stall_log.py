@@ -18,7 +18,7 @@ class _Second(NamedTuple):
     end: float
     longest_s: float
     hit: int
-    """A bit for each user."""
+    """A bit mask of the stalled users."""
     settled: bool
     """Whether no stall goes on past its end."""
 
@@ -33,24 +33,24 @@ class StallLog:
         """Whether no load is reporting seconds."""
 
     def add(self, sample: SecondSample) -> None:
-        """Take the next second, before it is compacted."""
+        """Add the next second's sample, which must not be compacted yet."""
         self.idle = False
         hit = sum(1 << self._bits.setdefault(user, len(self._bits)) for user in set(sample.stalled))
         settled = sample.users > 0 and not sample.still_stalled  # without users, no worker reported in time
         self._seconds.append(_Second(sample.start, sample.end, sample.client_stall_s or 0.0, hit, settled))
 
     def load_ended(self) -> None:
-        """No stall goes on."""
+        """Mark all stalls as over."""
         self.idle = True
         if self._seconds:
             self._seconds[-1] = self._seconds[-1]._replace(settled=True)
 
     def settled_after(self, at: float) -> bool:
-        """Whether all stalls that began until then are over."""
+        """Return whether all stalls that began up to ``at`` are over."""
         return any(second.settled and second.end >= at for second in reversed(self._seconds))
 
     def between(self, start: float, end: float) -> ClientStall | None:
-        """The stalls that touch this period, to their end as far as it is known; None if there was no load."""
+        """Return the stall that overlaps this period, to its end as far as known; None if there was no load."""
         longest_s, hit, settled = None, 0, True
         for second in self._seconds:
             if second.start >= end and settled:
@@ -60,7 +60,7 @@ class StallLog:
         return None if longest_s is None else ClientStall(round(longest_s, 6), hit.bit_count())
 
     def measured(self, election: Election, *, final: bool = False) -> Election:
-        """The election with its client stall once that is over, or with ``final`` as far as it is known."""
+        """Return the election with its client stall added once that is over, or with ``final`` as far as known."""
         end = election.origin + max(election.first_write_s or 0.0, election.serving_s or 0.0)
         stall = self.between(election.origin, end) if final or self.settled_after(end) else None
         return replace(election, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else election

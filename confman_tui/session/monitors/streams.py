@@ -36,7 +36,7 @@ _REMOVE_S = 2.0
 
 
 def planned_streams(plan: RunPlan) -> tuple[int, int, int]:
-    """The numbers of watchers and of leases, and the TTL in seconds. Raises UsageError if they are not possible."""
+    """Return (watchers, leases, TTL in seconds). Raises UsageError if the system can't support them."""
     workload, name = plan.workload, plan.scenario
     watchers, leases = workload.watchers, workload.leases
     if not (watchers or leases):
@@ -61,7 +61,7 @@ def planned_streams(plan: RunPlan) -> tuple[int, int, int]:
 
 
 class StreamMonitor:
-    """Call `start` before the load, `finish` after it, and `close` in any case. They do nothing for most workloads."""
+    """Runs a workload's watchers and leases, if any. Call `start` before the load, `finish` after, `close` always."""
 
     def __init__(self, plan: RunPlan, monitor: Monitor, client: ConfmanClient, emit: Sink, clock: Clock) -> None:
         self._plan, self._monitor, self._client, self._emit, self._clock = plan, monitor, client, emit, clock
@@ -97,7 +97,7 @@ class StreamMonitor:
 
     @property
     def name(self) -> str:
-        """What it runs, for messages; empty if nothing."""
+        """``watches``, ``leases`` or both, for messages; empty if the workload has neither."""
         return " and ".join(word for word, count in (("watches", self.watchers), ("leases", self.leases)) if count)
 
     async def finish(self, stop: asyncio.Event, wait_s: float) -> None:
@@ -114,7 +114,6 @@ class StreamMonitor:
         await self._remove(stop)
 
     def close(self) -> None:
-        """End the process at once."""
         child, self._child = self._child, None
         if child is not None:
             child[1].close()

@@ -1,4 +1,4 @@
-"""Judges a run's thresholds every second, reports their state, and ends the run if one with ``abort`` is broken."""
+"""Checks a run's thresholds every second, reports their state, and ends the run if one with ``abort`` fails."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from confman_tui.session.monitors.cluster_monitor import Monitor
 
 
 class ThresholdWatch:
-    """Watches one run, on the session's loop. Without thresholds it does nothing."""
+    """Checks the thresholds of one run, if it has any. Used on the session's loop."""
 
     def __init__(
         self,
@@ -28,17 +28,8 @@ class ThresholdWatch:
         emit: Sink,
         clock: Clock,
     ) -> None:
-        """
-        Args:
-            thresholds: the run's thresholds.
-            scenario: the run's name in events.
-            engine: runs the plan.
-            monitor: has the periods without writes during the run.
-            emit: takes the events.
-            clock: stamps them.
-        """
         self.aborted = ""
-        """The threshold that ended the run, in words; empty if none did."""
+        """The text of the failed threshold that ended the run; empty if none did."""
         self._live = LiveThresholds(thresholds) if thresholds else None
         self._scenario = scenario
         self._engine = engine
@@ -50,12 +41,11 @@ class ThresholdWatch:
         """The start of the first second after the warm-up."""
 
     def begin(self) -> None:
-        """Report the thresholds at the run's start."""
         if self._live is not None:
             self._report(self._live, ())
 
     def second(self, sample: SecondSample, elections: Sequence[Election], *, running: bool) -> None:
-        """Judge a second. ``running``: whether the run can still be ended."""
+        """Check one second's sample. ``running``: whether the run can still be aborted."""
         live = self._live
         if live is None or sample.warmup:
             return
@@ -70,7 +60,6 @@ class ThresholdWatch:
             self._engine.stop_run()
 
     def final(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
-        """The thresholds' final states, by the run's result."""
         return self._live.final(result) if self._live is not None else ()
 
     def _without_writes(self, began: float, ended: float, now: float) -> list[float]:

@@ -1,7 +1,4 @@
-"""Runs one activity of the session at a time, from a command to its end. Requested scenarios wait for their turn.
-
-Used on the session's loop. `confman_tui.session.session_thread` passes on the commands.
-"""
+"""Runs one activity of the session at a time, and queues requested scenarios. Used on the session's loop."""
 
 from __future__ import annotations
 
@@ -32,7 +29,7 @@ from confman_tui.session.session import Session
 from confman_tui.settings.volume import UnconfirmedVolumeError, Volume
 
 BY_PERSON = "you"
-"""The name, in events, of the user who caused a fault by a key."""
+"""`Fault.by` of a fault that the user caused with a key press."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,32 +43,25 @@ class Activity:
 
 
 def _running(names: tuple[str, ...]) -> Activity:
-    """Run these scenarios in turn."""
     return Activity(names[0] if len(names) == 1 else "the series", partial(run_series, names=names))
 
 
 class Activities:
-    """Runs activities, and short commands beside them. Errors become notices; a defect is kept in `crash`."""
+    """Runs activities, and short commands beside them. Errors become notices; a bug is stored in `crash`."""
 
     def __init__(self, session: Session, sink: Sink) -> None:
         self.crash: BaseException | None = None
-        """A defect of this program that ended an activity."""
         self._session = session
         self._sink = sink
         self._latest: Activity | None = None
-        """The present or last activity."""
         self._task: asyncio.Task[object] | None = None
-        """The task of that activity."""
         self._waiting: tuple[str, ...] = ()
-        """The scenarios that begin when the present activity has ended."""
         self._instead: Activity | None = None
         """The activity that begins once the present one, which was stopped for it, has ended."""
         self._faults: set[asyncio.Task[None]] = set()
-        """Faults that are about to be caused."""
 
     @property
     def busy(self) -> bool:
-        """Whether an activity is in progress."""
         return self._task is not None and not self._task.done()
 
     def begin(self, activity: Activity) -> None:
@@ -85,7 +75,7 @@ class Activities:
         self._task.add_done_callback(self._on_end)
 
     def run(self, names: tuple[str, ...]) -> None:
-        """Run scenarios in turn. While an activity is in progress, those that don't wait yet join the waiting ones."""
+        """Run scenarios in turn, or queue them (without duplicates) while an activity is in progress."""
         if not self.busy:
             self.begin(_running(names))
             return
@@ -94,7 +84,7 @@ class Activities:
         self._sink(RunDeferred(self._waiting, now(), "" if self._latest.preparing else self._latest.name))
 
     def begin_instead_of_opening(self, activity: Activity) -> None:
-        """Start an activity; the search for a cluster is stopped for it."""
+        """Start an activity, first stopping the search for a cluster if one is in progress."""
         if not self.busy or self._session.is_open:
             self.begin(activity)
             return
@@ -102,7 +92,7 @@ class Activities:
         self._session.stop()
 
     def _on_end(self, task: asyncio.Task[object]) -> None:
-        """Report an error, or begin the scenarios that wait."""
+        """Report the activity's error, or start the queued scenarios."""
         error = None if task.cancelled() else task.exception()
         instead, self._instead = self._instead, None
         if instead is not None and not self._session.interrupted and not self._session.is_open:
@@ -120,8 +110,7 @@ class Activities:
             self.begin(_running(waiting))
 
     def stop(self) -> None:
-        """Stop the present activity, and drop the scenarios that wait. If they wait for the data, its preparation goes
-        on, until the next stop."""
+        """Stop the current activity and drop the queued scenarios. If they wait for seeding, that goes on."""
         if not self.busy:
             self._notice("there is nothing to stop")
             return
@@ -136,7 +125,7 @@ class Activities:
         self._sink(DeferredRunDropped(waiting, now(), why))
 
     def seed_after_all(self, volume: Volume) -> None:
-        """Begin the activity again that was refused because it seeds as much as this."""
+        """Accept this volume, and restart the activity that was refused because of it."""
         self._session.confirmed_bytes = volume.size
         if self._latest is not None:
             self.begin(self._latest)

@@ -17,7 +17,7 @@ from confman_tui.workloads.probe import WriteProbe
 
 INTERVAL_S = 0.2
 _MAX_IN_FLIGHT = 4
-"""They share the session's client, whose other requests must not wait for them."""
+"""Canaries share the session's client, whose other requests must not wait for them."""
 
 
 class _Unmeasured:
@@ -27,7 +27,7 @@ class _Unmeasured:
         self._recorder = recorder
 
     def started(self, at: float) -> None:
-        """Not announced, so that the real probe keeps its pace."""
+        """Do nothing, so that the real probe keeps its pace."""
 
     def ended(self, operation: Operation, /) -> None:
         self._recorder.log_only(operation)

@@ -46,13 +46,9 @@ DRAIN_REQUESTS, DRAIN_INTERVAL_S = 3, 0.05
 async def run_capacity(
     session: Session, name: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
 ) -> None:
-    """Search for the highest rate of a scenario that meets the thresholds, ``--repeat`` times.
+    """Search ``--repeat`` times for the highest rate that meets the thresholds; ``max_rate`` replaces ``--max-rate``.
 
-    ``max_rate`` replaces ``--max-rate``.
-
-    Raises:
-        UsageError: not even the first trial is possible here.
-        ClusterError: no leader within ``--wait``. Finished trials are kept.
+    Raises UsageError if no trial is possible, and ClusterError without a leader (finished trials are saved).
     """
     refuse_writes(session.settings.read_only, (name,))
     scenario = session.settings.scenario(name)
@@ -79,9 +75,7 @@ class _Search:
         self._max_rate = int(max_rate or session.settings.max_rate or MAX_RATE)
         self._start = min(ceil(session.settings.rate or START_RATE), self._max_rate)
         self._untouched_bytes = 0.0
-        """The part of the quota that is left to others."""
         self._idle_s = inf
-        """The latency of a single request before the first trial."""
 
     async def prepare(self) -> None:
         """Refuse what is impossible, seed, and measure the idle cluster."""
@@ -94,7 +88,7 @@ class _Search:
             self._idle_s = median(await self._single_requests())
 
     async def run(self, number: int) -> bool:
-        """One whole search; returns whether another may follow."""
+        """Run one whole search; returns whether another may follow."""
         session, scenario = self._session, self._scenario
         unit = {0.0: "reads/s", 1.0: "writes/s"}.get(scenario.write_share, "requests/s")
         found = Capacity(self._objective.words, unit)
@@ -150,7 +144,7 @@ class _Search:
                 return why
 
     async def _next(self, found: Capacity) -> tuple[int | None, str]:
-        """The next rate, or None with the limit that prevents a higher one."""
+        """Return the next rate, or None and the limit that prevents a higher rate."""
         affordable = await self._affordable_rate()
         # a new rate needs room for its confirmation, and must be worth the space
         ceiling = affordable / 2 if affordable / 2 > (found.rps or 0) * RESOLUTION else 0
@@ -165,7 +159,7 @@ class _Search:
         return rate, ""
 
     async def _affordable_rate(self) -> float:
-        """The highest rate at which one more trial fits into the search's share of the quota."""
+        """Return the highest rate at which one more trial fits into the search's share of the quota."""
         dataset, plan = self._session.cluster.dataset, plan_for(self._session, self._scenario, self._step(1))
         left = (await dataset.space()).left if plan.write_share else None
         if left is None:
@@ -189,7 +183,6 @@ class _Search:
         return replace(step, users=settings.users or min(needed, plan_for(self._session, scenario, step).users))
 
     async def reset(self) -> None:
-        """Remove what earlier runs wrote."""
         self._session.phase(Phase.CLEANING, "back to the seeded state")
         await self._session.cluster.dataset.reset()
 
@@ -208,7 +201,7 @@ class _Search:
         return True
 
     async def _single_requests(self) -> list[float]:
-        """The latencies of a few requests, one at a time; infinite for one that failed or was stopped."""
+        """Return the latencies of a few sequential requests, in seconds; infinite if one failed or was stopped."""
         session, latencies = self._session, list[float]()
         cluster, dataset = session.cluster, session.cluster.dataset
         key = dataset.keys[0]
@@ -230,7 +223,7 @@ class _Search:
 
 
 def _must_end(result: ScenarioResult, found: Capacity) -> str:
-    """Why no further trial makes sense after this one; empty if one does."""
+    """Return why no further trial makes sense; empty if the search can go on."""
     for reason in verdict_of(result).reasons:
         if reason.code in (EXIT_LOST, EXIT_WORKERS):
             return reason.text

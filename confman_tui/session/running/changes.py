@@ -13,8 +13,7 @@ from confman_tui.settings.scenarios import Reads, Routing
 def override(
     session: Session, users: int | None, duration_s: float | None, payload_bytes: int | None, rate: float | None = None
 ) -> None:
-    """Set users, seconds, payload and rate of the next runs. None restores the scenario's own (payload: no change;
-    rate: closed loop)."""
+    """Set these for the next runs. None: the scenario's default (payload: unchanged; rate: closed loop)."""
     payload = payload_bytes if payload_bytes is not None else session.settings.payload_bytes
     _change_settings(session, users=users, duration_s=duration_s, payload_bytes=payload, rate=rate)
 
@@ -27,7 +26,7 @@ def vary(
     repeat: int,
     rate_steps: tuple[int, ...] = (),
 ) -> None:
-    """Set steps, warm-up and repeats of the next runs; see `confman_tui.session.commands.SessionCommands.vary`."""
+    """Set the series steps, the warm-up and the repeats of the next runs."""
     settings = session.settings
     _change_settings(
         session,
@@ -57,28 +56,23 @@ def _change_settings(session: Session, **changes: Any) -> None:
 
 
 def plan_drill(session: Session, kind: str, rounds: int) -> None:
-    """Set the fault and the number of rounds of the next drills."""
     session.settings = replace(session.settings, fault=str(kind), rounds=rounds)
 
 
 def plan_sweep(session: Session, sizes: tuple[int, ...]) -> None:
-    """Set the numbers of entries for the next sweeps."""
     session.settings = replace(session.settings, entries=sizes)
 
 
 def change_rate(session: Session, factor: float) -> None:
-    """Multiply the rate of the present open loop, within the limits of ``--rate``; without one, a notice says why
-    not."""
+    """Multiply the running open loop's rate within the limits of ``--rate``, or warn that none is running."""
     if session.run is None or not session.run.change_rate(factor):
         session.notice("no fixed-rate run is in progress", Level.WARNING)
 
 
 async def choose_tier(session: Session, tier: str) -> None:
-    """Clean the present tier's data and seed the other's.
+    """Remove the current tier's data and seed the given tier.
 
-    Raises:
-        ClusterError: another program uses that tier, or the cluster accepts no writes.
-        UnconfirmedVolumeError: it is too much.
+    Raises ClusterError if the tier is in use or writes fail, and UnconfirmedVolumeError if it is too large.
     """
     session.check_volume(tier=tier, payload_steps=())
     session.begin_activity()
@@ -96,11 +90,7 @@ async def choose_tier(session: Session, tier: str) -> None:
 
 
 async def put_back(session: Session) -> None:
-    """Restore the seeded state by removing what runs have written.
-
-    Raises:
-        ClusterError: the cluster accepts no writes.
-    """
+    """Remove what runs have written, back to the seeded state. Raises ClusterError if writes fail."""
     session.begin_activity()
     dataset = session.cluster.dataset
     if not (dataset.claimed or session.settings.read_only):
@@ -119,7 +109,6 @@ async def put_back(session: Session) -> None:
 
 
 async def remove_leftovers(session: Session) -> None:
-    """Remove the data of earlier runs that was found."""
     session.begin_activity()
     await session.require_agreement()
     session.phase(Phase.CLEANING, "data of earlier runs")

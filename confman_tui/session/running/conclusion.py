@@ -1,4 +1,4 @@
-"""The end of every run and drill: from its operations to its result."""
+"""Finishes a run or drill after its load: verifies the writes, runs the checks and builds the result."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from confman_tui.settings.workload import OperationKind
 
 
 async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = False) -> ScenarioResult:
-    """Close the run's history, read its writes back, run the checks and save it. For when the load has ended.
+    """Close the run's history, read its writes back, run the checks, and return the result.
 
     ``open_ended``: the run has no duration, so it was not stopped early unless the user stopped it.
     """
@@ -99,7 +99,7 @@ def _member_problems(
 def _cluster_findings(
     run: ScenarioRun, started: float, ended: float, members: list[tuple[str, str]]
 ) -> list[Finding | None]:
-    """What follows from watching the cluster, rather than from the operations."""
+    """Return the findings that come from monitoring the cluster rather than from the operations."""
     open_outages = [one.seconds for one in run.account.outages(started, ended) if one.lasting]
     return [
         run.faults.finding(run.account.elections),

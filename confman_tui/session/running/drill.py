@@ -1,7 +1,4 @@
-"""Runs an election drill in a session: starts the load, runs the rounds, writes the files.
-
-`confman_tui.session.running.drill_rounds` runs the rounds, and `confman_tui.session.running.drill_rules` judges them.
-"""
+"""Runs an election drill in a session: starts the load, runs `drill_rounds`, writes the files."""
 
 from __future__ import annotations
 
@@ -41,7 +38,6 @@ from confman_tui.settings.fault_kinds import ROLLING_RESTART, drill_kind
 from confman_tui.settings.scenarios import DRILL_NAME
 
 ALL_UP_S = 5.0
-"""How long to wait for nodes that are still starting when the drill is requested."""
 STALL_REPORTED_S = 3.0
 """Time for a retry after the last timeout, and for the second that reports it."""
 LOAD_SETTLES_S = 0.5
@@ -49,11 +45,10 @@ LOAD_SETTLES_S = 0.5
 
 
 async def run_drill(session: Session) -> DrillEnded | None:
-    """Run the drill according to the settings and write its files; None if it was stopped before it began.
+    """Run the drill and write its files; None if it was stopped before it began.
 
-    Raises:
-        UsageError: the first fault is not possible here, or there are more users than this system allows connections.
-        ClusterError: there is no leader, a node is down, or the data could not be seeded.
+    Raises UsageError if the fault or the number of users is not possible here, and ClusterError if there is no leader,
+    a node is down, or seeding fails.
     """
     load = session.settings.drill_scenario
     refuse_writes(session.settings.read_only, (load.name,))
@@ -132,11 +127,10 @@ async def _plan(session: Session) -> DrillPlan:
 
 
 class LoadedCluster:
-    """The session's cluster under the drill's load. Implements `confman_tui.session.running.drill_rounds.DrillHost`."""
+    """The session's cluster under the drill's load; implements `DrillHost`."""
 
     def __init__(self, session: Session, run: ScenarioRun) -> None:
         self.result: ScenarioResult | None = None
-        """The load's result, once it has ended."""
         self._session = session
         self._run = run
         self._monitor = session.cluster.monitor
@@ -146,7 +140,6 @@ class LoadedCluster:
         self._load: asyncio.Future[RunOutcome] | None = None
 
     def start_load(self) -> None:
-        """Start the users."""
         run = self._run
         plan = self._recording.enter_context(run.recording())
         future = self._session.engine.run(plan, on_sample=run.post_sample, observer=self._monitor.book)
@@ -166,7 +159,6 @@ class LoadedCluster:
 
     @property
     def writes(self) -> WriteStream:
-        """The stream of all writes."""
         return self._monitor.book.stream
 
     @property
@@ -175,27 +167,21 @@ class LoadedCluster:
         return self._session.stopping() or (self._load is not None and self._load.done())
 
     def now(self) -> float:
-        """The program's clock."""
         return self._session.clock()
 
     def election_of(self, fault: Fault) -> Election | None:
-        """The election caused by this fault, once it is over."""
         return next((held for held in self._incidents.elections if held.fault == fault), None)
 
     def unfinished(self) -> Election | None:
-        """The election in progress."""
         return self._incidents.unfinished()
 
     async def sleep(self, seconds: float) -> None:
-        """Sleep."""
         await asyncio.sleep(seconds)
 
     def return_of(self, ended: Fault) -> NodeReturn | None:
-        """What followed when that ended a fault."""
         return self._incidents.return_of(ended)
 
     async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
-        """See `DrillHost`."""
         stalls, ended = self._incidents.stalls, self.now()
         deadline = ended + self._run.plan.request_timeout_s + STALL_REPORTED_S
         while wait and not (stalls.settled_after(ended) or self.stopping) and self.now() < deadline:
@@ -203,11 +189,9 @@ class LoadedCluster:
         return stalls.between(began, ended)
 
     def round_ended(self, round_: DrillRound) -> None:
-        """Emit the finished round."""
         self._session.emit(DrillRoundEnded(round_))
 
     async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
-        """Stop the load, read the writes back, write the load's files."""
         session, run = self._session, self._run
         await self.end_load()
         self._monitor.observer.scrape_all()
@@ -220,7 +204,7 @@ class LoadedCluster:
 
 
 async def _drill_under_load(cluster: LoadedCluster, plan: DrillPlan, stop: asyncio.Event) -> DrillEnded:
-    """The rounds, with the load from before the first to after the last."""
+    """Start the load, run the rounds, and stop the load."""
     cluster.start_load()
     try:
         # Only a state under load can be steady; the probe's regular writes before that must not count.
@@ -233,7 +217,7 @@ async def _drill_under_load(cluster: LoadedCluster, plan: DrillPlan, stop: async
 
 
 def with_load(ended: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
-    """Add the verdict on the drill's load to its own."""
+    """Return the drill's result with the results and verdict of its load added."""
     if load is None:
         return ended
     found = of_load(load)

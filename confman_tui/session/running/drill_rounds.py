@@ -1,7 +1,5 @@
-"""The rounds of a drill: wait for a steady state, inject a fault, wait for writes, undo it, wait for the recovery.
-
-An election drill hits the leader in each round. A rolling restart stops each member once, the leader last.
-"""
+"""A drill's rounds: wait for a steady state, inject a fault, wait for writes, undo it, wait for recovery. An election
+drill hits the leader each time; a rolling restart stops each member once, the leader last."""
 
 from __future__ import annotations
 
@@ -39,9 +37,9 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 _CHECK_EVERY_S = 0.05
 KEPT_LEADER_S = 10.0
-"""With impaired links (`PARTIAL`), a leader that is not lost within this time counts as kept."""
+"""With impaired links (`PARTIAL`), no election is expected once the leader has lasted this long."""
 COST_LIMIT_S = 10.0
-"""How long to wait at least, after a recovery, until its cost is known."""
+"""The minimum wait after a recovery for its cost to clients to be measured."""
 DOWN_S = 2.0
 """How long a rolling restart leaves a member down, to see that the others accept writes without it."""
 _BEFORE_S, _AFTER_S, _GRAPH_S = 2.0, 2.0, 30.0
@@ -58,29 +56,24 @@ class DrillHost(Protocol):
         """The stream of all writes, drained several times a second."""
 
     @property
-    def stopping(self) -> bool:
-        """Whether the user has stopped the drill."""
+    def stopping(self) -> bool: ...
 
-    def now(self) -> float:
-        """The program's clock."""
+    def now(self) -> float: ...
 
     def election_of(self, fault: Fault) -> Election | None:
-        """The election caused by this fault, once it is over, with its latest metrics."""
+        """Return the election caused by this fault, once it is over, with its latest metrics."""
 
-    def unfinished(self) -> Election | None:
-        """The election in progress, as far as it is known."""
+    def unfinished(self) -> Election | None: ...
 
-    async def sleep(self, seconds: float) -> None:
-        """Sleep."""
+    async def sleep(self, seconds: float) -> None: ...
 
     def return_of(self, ended: Fault) -> NodeReturn | None:
-        """The recovery that followed this undo, as far as it is known."""
+        """Return the recovery that followed this undo, as far as it is known."""
 
     async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
-        """The load's client stall since then. ``wait``: until it is over, so that it counts for no later round."""
+        """Return the client stall since ``began``. ``wait``: until it is over, so that no later round counts it."""
 
-    def round_ended(self, round_: DrillRound) -> None:
-        """A round is over."""
+    def round_ended(self, round_: DrillRound) -> None: ...
 
     async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
         """Stop the load, and check its writes and the faults; ``skipped``: see `faults_finding`."""
@@ -105,7 +98,7 @@ async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
 
 
 class _Rounds:
-    """The rounds so far, and the present one."""
+    """Runs a drill's rounds one by one, and collects their results."""
 
     def __init__(self, host: DrillHost, plan: DrillPlan) -> None:
         self.done: list[DrillRound] = []
@@ -123,7 +116,6 @@ class _Rounds:
         """Outages that had ended by then are in a round of the rolling restart, or came before it."""
 
     async def run(self, number: int) -> DrillRound:
-        """Run one round."""
         try:
             cycle = await self._inject()
         except FaultRefusedError as error:

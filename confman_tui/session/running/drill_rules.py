@@ -21,16 +21,15 @@ from confman_tui.session.events import DrillRound
 from confman_tui.settings.scenarios import DRILL_NAME
 
 LEAST_RATE = 5.0
-"""Least acknowledged writes per second for a round to count."""
+"""A round needs this rate of acknowledged writes to count."""
 STEADY_SHARE = 0.4
 """The rate of writes is steady if no second before the fault differs from the mean by more than this share."""
 MOST_UNCERTAIN_S = 1.0
-"""An outage does not count if its shortest and longest possible durations differ by more than this, because of too few
-writes …"""
+"""A round is inconclusive if its shortest and longest possible write downtime differ by more than this."""
 UNCERTAIN_SHARE = 0.4
-"""… or by more than this share of it …"""
+"""The same limit as a share of the write downtime."""
 LEAST_UNCERTAIN_S = 0.3
-"""… unless the difference is less than this, since retrying clients make such pauses."""
+"""Retrying clients make pauses of this length anyway."""
 WRITES_LAG_S = 0.3
 """Acknowledgements younger than this may not have been drained yet."""
 
@@ -42,28 +41,27 @@ class DrillPlan:
     rounds: int
     kind: FaultKind
     max_unavailable_s: float | None = None
-    """``--max-unavailable``: in no round may writes be impossible for longer."""
+    """``--max-unavailable``: the limit of each round's write downtime."""
     steady_s: float = 3.0
     """How long the state must be steady before the fault."""
     steady_limit_s: float = 45.0
-    """How long to wait for that."""
+    """How long to wait for a steady state."""
     down_limit_s: float = 10.0
-    """How long another node may fail to answer in that time; after that the drill ends."""
+    """How long another node may be down during that wait before the drill ends."""
     recovery_limit_s: float = 60.0
     """How long to wait for a new leader and an acknowledged write."""
     throughput_limit_s: float = 10.0
-    """How long to wait after that for the throughput."""
+    """How long to wait for throughput to recover after writes resume."""
     members: tuple[str, ...] = ()
     """The members of a rolling restart; empty: each round hits the leader."""
 
 
 def nodes_down(view: ClusterView) -> tuple[NodeView, ...]:
-    """The nodes without a valid answer."""
     return tuple(node for node in view.present if node.state in NO_ANSWER_STATES)
 
 
 def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now: float) -> str:
-    """Why the state is not steady, in words; empty if it is."""
+    """Return why the cluster's state is not steady; empty if it is."""
     names = short_names(node.node for node in view.nodes)
     for node in view.present:
         if node.state not in WELL_STATES:
@@ -89,7 +87,7 @@ def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now:
 
 
 def too_uncertain(election: Election) -> bool:
-    """Whether the outage's duration is too uncertain, because too few writes were tried."""
+    """Return whether too few writes were tried to measure the write downtime precisely."""
     allowed = max(LEAST_UNCERTAIN_S, UNCERTAIN_SHARE * (election.without_writes_s or 0.0))
     return 2 * election.write_uncertainty_s > min(MOST_UNCERTAIN_S, allowed)
 
@@ -103,12 +101,10 @@ def drill_verdict(
     stopped: bool = False,
     faults: Finding | None = None,
 ) -> tuple[str, list[ExitReason]]:
-    """The verdict as one sentence, and its reasons (none if the drill passed).
+    """Return the verdict as one sentence, and its reasons (none if the drill passed).
 
-    Args:
-        gone: a node that went down by itself and did not come back, in a sentence.
-        unrecovered: in how many rounds writes did not resume.
-        faults: whether each fault happened and each node came back.
+    ``gone`` describes a node that went down by itself and stayed down. ``unrecovered`` counts the rounds in which
+    writes did not resume. ``faults`` says whether each fault took effect and each node recovered.
     """
     progress, *parts = summary_of(rounds)
     limit, unchecked = limit_finding(rounds, plan, unrecovered), sum(not round_.judged for round_ in rounds)
@@ -132,8 +128,8 @@ def drill_verdict(
 
 
 def limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered: int) -> Finding | None:
-    """Whether writes resumed, and within ``--max-unavailable``; None if they did and there is no limit. A round that
-    could not be checked fails a limit."""
+    """Check that writes resumed within ``--max-unavailable``; an inconclusive round fails the limit. Returns None if
+    they resumed and there is no limit."""
     limit, gaps, brief = plan.max_unavailable_s, downtimes(rounds), "unavailable too long"
     of_all = f"of {len(rounds)} rounds"
     if limit is None:
@@ -151,7 +147,6 @@ def limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered: in
 
 
 def _of_writes(verification: Verification | None) -> str:
-    """The result of the verification, in words."""
     if verification is None:
         return "writes not verified"
     among = f" among the {verification.checked} that were read back"

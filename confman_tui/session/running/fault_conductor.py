@@ -47,7 +47,7 @@ class _Held:
 
     @property
     def due(self) -> float:
-        """When to undo it, as far as that is known."""
+        """When to undo the fault; infinite while that is unknown."""
         if not (self.cycle.can_undo and self.cycle.standing):
             return inf
         began = self.cycle.effect_at or inf
@@ -58,8 +58,6 @@ class _Held:
 
 
 class FaultConductor:
-    """Carries out the schedule of one run."""
-
     def __init__(
         self,
         tracker: FaultTracker,
@@ -78,7 +76,6 @@ class FaultConductor:
         self._steps = deque(faults.schedule)
         self._held: list[_Held] = []
         self._obstacle = ""
-        """What the next step is waiting for."""
         self._halted = False
 
     async def conduct(self, began: Callable[[], float | None]) -> None:
@@ -153,7 +150,7 @@ class FaultConductor:
                 self._held.append(_Held(self._log.cycles[-1], step, inf if step.for_s is None else step.ends_s))
 
     def _why_wait(self, step: FaultStep, kind: FaultKind, waited_s: float) -> str:
-        """Why the step is not possible now but may be soon; empty if waiting is pointless."""
+        """Return why the step is not possible now but may be soon; empty if waiting is pointless."""
         view, nodes = self._log.view, nodes_of_step(self._log, step)
         overrunning = [held.cycle for held in self._held if held.cycle.standing and held.planned_end_s <= step.at_s]
         returning = {cycle.node for cycle in (*overrunning, *(one for one in self._log.open() if one.recovering))}
@@ -167,7 +164,7 @@ class FaultConductor:
         return self._accident(step, kind, nodes[0]) if returning or waited_s < _GRACE_S else ""
 
     def _accident(self, step: FaultStep, kind: FaultKind, node: str) -> str:
-        """Why the fault would remove the quorum although the schedule does not ask for that; empty if it would not."""
+        """Return why the fault would cost the quorum although the schedule does not ask for that; else ""."""
         asked = self._asks_for_quorum_loss(step, node)
         return "" if asked else self._tracker.injector.quorum_risk(kind, node, peer_of_step(self._log, step))
 

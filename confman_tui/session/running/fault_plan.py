@@ -1,5 +1,4 @@
-"""Turns ``--faults`` into the schedule of a run, by its length and cluster, and refuses impossible faults and
-commands."""
+"""Turns ``--faults`` into the schedule of a run, and rejects impossible faults and commands."""
 
 from __future__ import annotations
 
@@ -19,11 +18,9 @@ from confman_tui.systems.members import MAX_MEMBERS
 
 
 def check_faults(settings: Settings) -> None:
-    """Check the commands for faults and the schedule before anything is started, as far as possible: on the screen, any
-    run may follow.
+    """Check the fault commands and the schedule before anything starts; in the TUI, any run may follow.
 
-    Raises:
-        UsageError: names the wrong command or step, or the commands that nobody has agreed to.
+    Raises UsageError for a wrong command or step, or for commands that the user has not confirmed.
     """
     nodes, means = settings.demo_nodes, FaultMeans.of(vars(settings))
     if not settings.demo:
@@ -62,17 +59,9 @@ def _check_commands(settings: Settings, means: FaultMeans, nodes: Sequence[str])
 
 
 def faults_of_run(settings: Settings, *, nodes: int, demo: bool, ends_s: float | None) -> Schedule:
-    """The steps of the schedule in one run, in order of time; empty without ``--faults``.
+    """Return one run's steps in order of time; none without ``--faults``. Raises UsageError for a wrong step.
 
-    Args:
-        settings: the settings with the schedule.
-        nodes: how many the cluster has.
-        demo: whether it is the demo cluster.
-        ends_s: when the run ends, in seconds from its first request; None: not known yet, which leaves out random
-            faults.
-
-    Raises:
-        UsageError: names the wrong step.
+    ``ends_s`` is the run's end in seconds from its first request; None (unknown) leaves out random faults.
     """
     if settings.faults is None:
         return ()
@@ -90,8 +79,7 @@ def faults_of_run(settings: Settings, *, nodes: int, demo: bool, ends_s: float |
 
 
 def schedule_words(settings: Settings, schedule: Schedule) -> str:
-    """The notice at the start of a run with faults, with all that is needed to repeat it: the steps, and the seed of
-    random ones."""
+    """Return the notice that lists a run's faults, with the seed of random ones, so that it can be repeated."""
     random = settings.faults is not None and settings.faults.startswith("random:")
     seed = f" (--faults {settings.faults} --seed {settings.seed})" if random else ""
     return f"faults of this run: {written(schedule)}{seed}"

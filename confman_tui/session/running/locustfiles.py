@@ -1,4 +1,4 @@
-"""What a session does differently for a locustfile: refusals, loading it before a run, and the probe's pace."""
+"""Session steps for a locustfile: refusing unsupported settings, loading the file, pacing the probe."""
 
 from __future__ import annotations
 
@@ -34,10 +34,8 @@ def refuse_unsupported(plan: RunPlan, settings: Settings) -> None:
 
 
 async def with_locustfile_loaded(session: Session, plan: RunPlan) -> RunPlan:
-    """Let workers import the plan's locustfile, if it has one; returns the plan with the file's digest.
-
-    Returns soon after a stop. Raises UsageError if the file can't be run.
-    """
+    """Have the workers import the plan's locustfile, if any, and return the plan with the file's digest. Returns soon
+    after a stop. Raises UsageError if the file can't be run."""
     if not plan.workload.locustfile or session.stopping():
         return plan
     session.phase(Phase.GATHERING, plan.workload.name)

@@ -34,17 +34,10 @@ _STALLING = frozenset((FaultKind.PAUSE, *LINKS))
 async def preflight(
     session: Session, plans: Sequence[RunPlan], *, fault: str | None = None, scheduled: bool = True
 ) -> None:
-    """Check all runs of an activity together, and allow this process enough open files for them.
+    """Check all runs of an activity together (one plan per repeat), and raise the open-file limit for them.
 
-    Args:
-        session: with an open cluster.
-        plans: one for each run, repeats included.
-        fault: the kind that a drill injects.
-        scheduled: whether ``--faults`` applies to them.
-
-    Raises:
-        UsageError: too many connections for this machine or a node, too little quota, an impossible schedule, or
-            members that contradict each other.
+    ``fault`` is the kind that a drill injects; ``scheduled`` is whether ``--faults`` applies. Raises UsageError for too
+    many connections, too little quota, an impossible schedule, or members that contradict each other.
     """
     settings, cluster = session.settings, session.cluster
     await session.require_agreement()
@@ -77,7 +70,7 @@ async def preflight(
 
 
 def _unconfirmed(session: Session, schedules: Sequence[Schedule]) -> UsageError:
-    """List the commands of each run. Only the very first step's leader or follower is known in advance."""
+    """Return an error that lists each run's commands. Only the first step's leader or follower is known by now."""
     injector, seed = session.cluster.incidents.injector, session.settings.seed
     lines: list[str] = []
 
@@ -112,7 +105,7 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
 
 
 async def _check_quota(session: Session, writing: Sequence[RunPlan]) -> None:
-    """The runs add up, because deleting keys frees no space."""
+    """Check that all runs fit into the quota together, because deleting keys frees no space."""
     dataset = session.cluster.dataset
     space = await dataset.space()
     seeding = 0 if dataset.seeded else stored_bytes(dataset.tier.keys, dataset.usual_bytes)

@@ -12,14 +12,9 @@ RESOLUTION = 1.05
 
 
 def next_rate(found: Capacity, start: int, ceiling: int) -> int | None:
-    """The rate to try next; None when the search is complete.
+    """Return the rate to try next, at most ``ceiling`` if it is new; None when the search is complete.
 
     Two trials that disagree get a third, so that one hiccup neither lowers nor raises the result.
-
-    Args:
-        found: the trials so far.
-        start: the first rate.
-        ceiling: no new rate is higher than this.
     """
     low, failing = found.rps, found.failing
     if found.trials and found.margin(last := found.trials[-1].rate) == 0 and last <= found.safe_rate:
@@ -44,5 +39,4 @@ def next_rate(found: Capacity, start: int, ceiling: int) -> int | None:
 
 
 def _rounded(rate: float) -> int:
-    """To three significant digits."""
     return round(float(f"{rate:.3g}"))

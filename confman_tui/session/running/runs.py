@@ -1,8 +1,4 @@
-"""Runs a scenario on the open cluster, with ``--repeat`` several times, and verifies each run.
-
-`confman_tui.session.running.series` decides which scenarios run; `confman_tui.session.saving.run_recorder` records each
-run.
-"""
+"""Runs a scenario on the open cluster, ``--repeat`` times, and verifies each run."""
 
 from __future__ import annotations
 
@@ -36,13 +32,12 @@ from confman_tui.workloads.data.space import Space
 from confman_tui.workloads.streams.calls import stream_connections
 
 CALM_WITHIN_S = 5.0
-"""How long a run waits at most for a calm watch. Seeding a slow cluster can make the watch alert, and its polls and
-probe writes then took a quarter of a real cluster's reads, and more of its writes."""
+"""How long a run waits for fast polling to end. Seeding a slow cluster can trigger it, and its polls and probe writes
+then cost a real cluster a quarter of its reads, and more of its writes."""
 _FASTEST_USER, _FASTEST_BYTES = 200, 100 * 1024**2
-"""Writes per second of a user without pauses, and bytes per second of all, that hardly any cluster exceeds."""
+"""Bounds for estimates, which hardly any cluster exceeds."""
 AFTERMATH_S = 0.3
-"""How long to wait after a run for the stream of writes, which lags slightly, so that an election near the end is not
-lost."""
+"""The write stream lags slightly; without this wait after a run, an election near its end would be missed."""
 
 
 @dataclass(frozen=True)
@@ -50,9 +45,9 @@ class Step:
     """One step of a series: how its run differs from an ordinary one."""
 
     label: str
-    """In words: ``step 3 of 4``."""
+    """For example ``step 3 of 4``."""
     stem: str
-    """The name of its files, besides the tier."""
+    """The step's file names, without the tier."""
     duration_s: float
     users: int | None = None
     """None: the scenario's own."""
@@ -70,7 +65,6 @@ class Step:
 
 
 def settings_here(session: Session) -> Settings:
-    """The settings in force on this cluster."""
     cluster = session.cluster
     return replace(
         session.settings,
@@ -81,13 +75,12 @@ def settings_here(session: Session) -> Settings:
 
 
 def _routing(settings: Settings, scenario: Scenario) -> Routing:
-    """``--reads`` and ``--writes`` need the polls, so they override a workload's own routing."""
+    """Return the routing. ``--reads`` and ``--writes`` need the polls, so they override a workload's own."""
     directed = {settings.reads, settings.writes} - {Reads.ALL, None}
     return Routing(settings.routing or (None if directed else scenario.workload.routing) or Routing.HEALTHY)
 
 
 def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> RunPlan:
-    """The plan of a scenario's run according to the present settings."""
     settings, dataset, rate = session.settings, session.cluster.dataset, session.settings.rate
     payload_bytes = (step.payload_bytes if step is not None else None) or settings.payload_bytes
     payload_bytes = max(scenario.workload.sizes(payload_bytes))
@@ -132,12 +125,10 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
 
 
 async def run_scenario(session: Session, scenario: Scenario, step: Step | None = None) -> ScenarioResult | None:
-    """Run a scenario ``--repeat`` times, each time on the same data. After a stop, the finished runs count; None if
-    there is none. A step of a series is not compared with the scenario's last result, nor does it replace it.
+    """Run a scenario ``--repeat`` times on the same data; None if it was stopped before any run finished.
 
-    Raises:
-        ClusterError: no leader within ``--wait``, or the data could not be put back.
-        UsageError: the fault schedule is not possible in this run.
+    A step of a series is not compared with the scenario's previous result, nor does it replace it. Raises ClusterError
+    without a leader or if the data can't be reset, and UsageError for an impossible fault schedule.
     """
     plan = plan_for(session, scenario, step)
     name = scenario.name if plan.rate is not None else ran_as(scenario.name, plan.users)
@@ -201,7 +192,7 @@ async def _prepare(session: Session, scenario: Scenario, step: Step | None, numb
 
 
 def schedule_of(session: Session, plan: RunPlan, step: Step | None = None) -> Schedule:
-    """The fault schedule of this run; raises UsageError if it is not possible."""
+    """Return this run's fault schedule; raises UsageError if it is not possible."""
     if step is not None and not step.faults:
         return ()
     cluster = session.cluster
@@ -210,8 +201,8 @@ def schedule_of(session: Session, plan: RunPlan, step: Step | None = None) -> Sc
 
 
 async def new_run(session: Session, plan: RunPlan, step: Step | None = None, schedule: Schedule = ()) -> ScenarioRun:
-    """Prepare the workers and count the entries. The run itself begins with `Engine.run`. Returns soon after a stop,
-    for which the caller must check. Raises UsageError if its writes would not fit into the cluster."""
+    """Prepare the workers and count the keys; `Engine.run` starts the run. Returns soon after a stop, which the caller
+    must check. Raises UsageError if the writes would exceed the quota."""
     refuse_unsupported(plan, session.settings)
     await session.wait_for_workers()
     plan = await with_locustfile_loaded(session, await _with_own_keys(session, plan))
@@ -252,8 +243,7 @@ async def _with_own_keys(session: Session, plan: RunPlan) -> RunPlan:
 
 
 def planned_writes(plan: RunPlan) -> float:
-    """How many entries a run writes at most, by its rate or its users' pauses. Of a run without such a bound, what it
-    may write before it can be stopped."""
+    """Estimate a run's max writes from its rate or think time; without either, those before it can be stopped."""
     pause_s = sum(plan.wait_s) / 2
     rate = plan.rate or (plan.users / pause_s if pause_s else 0.0)
     if not rate:
@@ -309,7 +299,7 @@ def under_way(session: Session, run: ScenarioRun) -> Iterator[None]:
 
 
 async def _result_of(session: Session, run: ScenarioRun) -> ScenarioResult:
-    """Make the result after the load has ended: wait for the last writes, and verify all."""
+    """Wait for the last writes after the load has ended, verify the run, and return its result."""
     cluster = session.cluster
     cluster.incidents.load_changed()
     cluster.monitor.observer.scrape_all()

@@ -1,7 +1,6 @@
-"""Runs several scenarios in turn, series over users or payloads, and the sweep over numbers of entries.
+"""Runs several scenarios in turn, series over users, rates or payloads, and the sweep over key counts.
 
-Each step of a series is an ordinary run on the same data, and differs only as its `Step` says. After a stop, the
-finished steps count.
+Each step is an ordinary run on the same data. After a stop, the finished steps count.
 """
 
 from __future__ import annotations
@@ -26,25 +25,20 @@ from confman_tui.settings.setting import SWEEP
 from confman_tui.settings.volume import Volume
 
 SWEEP_S = 5.0
-"""Default length of each of a sweep's runs."""
 OFF_BY_LEAST, OFF_BY_SHARE = 5, 0.01
-"""A step gets a note if the number of entries differs from its size by at least this many. The probe's entries and
-those of the last run are fewer."""
+"""A step gets a note if the key count is further from its size. The probe and the last run leave fewer keys."""
 TOO_MANY = 1.1
-"""A cluster with more than this many times the wanted entries can't be measured at that size."""
+"""A cluster with more than this many times the wanted keys can't be measured at that size."""
 
 
 def _label(number: int, total: int, value: str = "") -> str:
-    """``step 3 of 4``, with the value if nothing else shows it: ``step 3 of 4: 100 KB``."""
     return f"step {number} of {total}" + (f": {value}" if value else "")
 
 
 class EntriesInTheWayError(UsageError):
-    """The cluster already has more entries than all requested sizes of a sweep."""
+    """The cluster has ``held`` keys (``seeded`` of them seeded), more than every size of the sweep."""
 
     def __init__(self, held: int, seeded: int) -> None:
-        """Args: held: entries on the cluster. seeded: the seeded ones among them; the others were written later or by
-        other programs."""
         super().__init__(
             f"--entries: the cluster holds {held:,} keys already, more than every requested size; name a larger one"
         )
@@ -79,24 +73,18 @@ class SeriesKeeper:
         session.keeping.series_announced()
 
     def leave_out(self, value: int) -> None:
-        """Leave out an impossible step."""
         wanted = tuple(held for held in self.series.wanted if held != value)
         self.series = replace(self.series, wanted=wanted)
 
     def keep(self, value: int, results: tuple[ScenarioResult, ...]) -> None:
-        """Add the results of a step, or of a part of it."""
         if results:
             self.series = replace(self.series, points=(*self.series.points, SeriesPoint(value, results)))
             self._session.emit(SeriesStepEnded(self.series))
 
 
 async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioResult, ...]:
-    """Run scenarios in turn. After a stop, the finished ones count.
-
-    Raises:
-        ClusterError: no leader within ``--wait``, or the data could not be seeded.
-        UsageError: more users than this system allows connections.
-    """
+    """Run scenarios in turn. Raises ClusterError without a leader or if seeding fails, and UsageError if there are more
+    users than the system allows connections."""
     refuse_writes(session.settings.read_only, names)
     session.begin_activity()
     plans = [
@@ -123,12 +111,8 @@ async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioRe
 async def _run_steps(session: Session, scenario: Scenario) -> None:
     """Run one scenario at each number of users, rate or payload of the settings.
 
-    If the scenario writes, each run begins with the seeded data: costs grow with the number of entries, and the steps
-    must differ only in one value. If it reads, and the steps are payloads, the data is seeded again with values of that
-    size.
-
-    Raises:
-        ClusterError: no leader within ``--wait``, or the data could not be restored. Finished steps are kept.
+    A writing scenario starts each run from the seeded data, because costs grow with the key count. For a reading one,
+    each payload step seeds values of that size. Finished steps are saved even after a ClusterError.
     """
     settings = session.settings
     session.check_volume(scenario_names=(scenario.name,))
@@ -154,7 +138,6 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
 
 
 def _varied(settings: Settings) -> tuple[SeriesKind, tuple[int, ...]]:
-    """What the settings vary, and its values; none if they ask for no series."""
     if settings.user_steps:
         return SeriesKind.USERS, settings.user_steps
     if settings.rate_steps:
@@ -163,7 +146,6 @@ def _varied(settings: Settings) -> tuple[SeriesKind, tuple[int, ...]]:
 
 
 def _steps(session: Session, scenario: Scenario) -> dict[int, Step]:
-    """The steps of the series that the settings ask for, by their values; empty if they ask for none."""
     settings = session.settings
     kind, wanted = _varied(settings)
     of_payloads = kind is SeriesKind.PAYLOAD
@@ -203,13 +185,8 @@ def _sized(session: Session, scenario: Scenario, payload_bytes: int) -> Callable
 
 
 async def run_sweep(session: Session) -> None:
-    """Measure reads and writes at several numbers of entries. After a stop, the finished steps count.
-
-    Raises:
-        UsageError: the requested sizes are not possible here, or there are more users than this system allows
-            connections.
-        ClusterError: no leader within ``--wait``, or the cluster accepted no writes.
-    """
+    """Measure reads and writes at several key counts. Raises UsageError if the sizes or the number of users are not
+    possible here, and ClusterError without a leader or if writes fail."""
     refuse_writes(session.settings.read_only, SWEPT)
     session.begin_activity()
     step = Step("", "", SWEEP_S)
@@ -231,18 +208,16 @@ async def run_sweep(session: Session) -> None:
         except EntriesInTheWayError as error:
             if not session.interactive:
                 raise
-            # the screen has a key that puts the data back
+            # the TUI has a key that resets the data
             session.emit(SweepRefused(error.held, error.seeded, session.settings.entries[-1], session.clock()))
     session.rest()
 
 
 async def _sweep(session: Session) -> None:
-    """Measure reads and writes at each number of entries of the settings, in the tier's own namespaces, and then
-    restore the seeded state. Entries added by a run are removed before the next size.
+    """Measure each size in the tier's namespaces, removing a run's writes before the next, then reset the data.
 
-    Raises:
-        UsageError: the cluster already has more entries than all requested sizes, or a size would take too much memory.
-        ClusterError: no leader within ``--wait``, or the cluster accepted no writes. What was measured is kept.
+    Raises UsageError if the cluster has too many keys or a size needs too much memory. Finished steps are saved even
+    after a ClusterError.
     """
     settings = session.settings
     sizes = settings.entries
@@ -282,14 +257,14 @@ async def _sweep(session: Session) -> None:
 
 
 async def _remove_entries(session: Session) -> None:
-    """Remove the sweep's entries, even after a stop; not at the program's end, which removes everything."""
+    """Remove the sweep's keys, even after a stop, but not at shutdown, which removes everything."""
     if not session.interrupted:
         session.phase(Phase.CLEANING, "the sweep's keys")
         await session.cluster.dataset.remove_filled()
 
 
 async def _grow(session: Session, size: int) -> int:
-    """Seed entries until the whole cluster has this many; returns the actual number."""
+    """Seed keys until the whole cluster has ``size`` of them; returns the actual number."""
     held = await session.cluster.count_entries()
     if held is None or held >= size or session.stopping():
         return held or 0
@@ -299,7 +274,7 @@ async def _grow(session: Session, size: int) -> int:
 
 
 def _with_size(result: ScenarioResult, size: int) -> ScenarioResult:
-    """The result, with a note if the number of entries in any of its runs differed from the step's size."""
+    """Return the result, with a note if the key count in any of its runs differed from the step's size."""
     found = [run.entries_before for run in runs_of(result)]
     off = max(found, key=lambda entries: abs(entries - size))
     if abs(off - size) <= max(OFF_BY_LEAST, OFF_BY_SHARE * size):

@@ -25,9 +25,10 @@ from confman_tui.settings.fault_kinds import AWAY, CUT_OFF, HURTING
 
 
 async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
-    """Read the run's acknowledged writes back from every node that answers, after waiting for nodes that are behind
-    (see `awaited`), and keep the refused ones to read them once more later. Nodes that don't answer, and those cut off
-    by this program, are left out, and the result names them."""
+    """Read the run's acknowledged writes back from every responding node, once lagging nodes have caught up.
+
+    The result names the nodes that are down or cut off. Rejected writes are remembered for `LateCheck`.
+    """
     cluster, settings, phantoms = session.cluster, session.settings, set[str]()
     log, violations = history.log, Violations()
     standing = _Standing(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
@@ -94,8 +95,7 @@ async def _wait_for_all_caught_up(session: Session, standing: _Standing, detail:
 
 
 class _Standing:
-    """Whether the nodes are in step with the cluster during verification. Implements
-    `confman_tui.checks.durability.verification.Standing`."""
+    """Tells the durability check which nodes lag behind the cluster, and which are worth waiting for."""
 
     def __init__(self, cluster: Connection, wait_s: float, run_began: float) -> None:
         self._monitor = cluster.monitor
@@ -107,17 +107,15 @@ class _Standing:
         self._behind: tuple[Behind, ...] = ()
 
     def look(self, view: ClusterView) -> tuple[Behind, ...]:
-        """Take a view, and return the nodes that are worth waiting for."""
+        """Update the status from a view, and return the nodes that are worth waiting for."""
         self._behind = self._catch_up.behind(view, self._returned())
         return awaited(self._behind, view.membership, self._hurt(view), view.at, self._wait_s, self._run_began)
 
     def _returned(self) -> dict[str, float]:
-        """When each node with a fault was last brought back."""
         return {fault.node: fault.at for fault in self._incidents.faults if fault.kind not in HURTING}
 
     def _hurt(self, view: ClusterView) -> set[str]:
-        """The nodes with a fault that was not undone. A killed or paused node that answers was brought back by someone
-        else."""
+        """Return the nodes with an active fault. A killed or paused node that responds was revived by someone else."""
         standing = self._incidents.injector.standing()
         from_leader = {end for one in standing if one.peer and view.leader in one.nodes for end in one.nodes}
         return {node for node in from_leader if node != view.leader} | {
@@ -125,7 +123,7 @@ class _Standing:
         }
 
     def unreadable(self) -> tuple[UnreadNode, ...]:
-        """The nodes that don't answer, and those cut off by this program, whose missing writes are its own fault."""
+        """Return the nodes that can't be blamed for missing writes: unresponsive, or cut off by this program."""
         view = self._monitor.view
         hurt = self._hurt(view)
         return tuple(
@@ -135,12 +133,10 @@ class _Standing:
         )
 
     def why_behind(self, node: str) -> str:
-        """See `Standing`."""
         view = self._monitor.view
         self.look(view)
         behind = next((one for one in self._behind if one.node == node), None)
         return behind.words(view.at, self._begun) if behind is not None else ""
 
     def worth_waiting(self, node: str) -> bool:
-        """See `Standing`."""
         return any(one.node == node for one in self.look(self._monitor.view))

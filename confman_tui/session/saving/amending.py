@@ -1,4 +1,4 @@
-"""Adds late phantoms to the results of a session, and to their files."""
+"""Adds late phantoms (rejected writes that appeared after verification) to a session's results and files."""
 
 from __future__ import annotations
 
@@ -22,14 +22,13 @@ class HoldsResults(Protocol):
     drill_load: ScenarioResult | None
     keeping: RunKeeping
 
-    def keep_result(self, result: ScenarioResult) -> None:
-        """Replace the result with the same name."""
+    def keep_result(self, result: ScenarioResult) -> None: ...
 
 
 def amend(session: HoldsResults, run: ScenarioRun, keys: Sequence[BrokenKey]) -> None:
-    """Add late phantoms to the run's result, to that of its series or drill, and to their files.
+    """Add late phantoms to the results and files of the run and of its series or drill.
 
-    Of repeated runs it is the last one, and its folder gets the phantoms of all.
+    With ``--repeat``, ``run`` is the last run, and its folder gets the phantoms of all.
     """
     own = result_with_late(run.own, keys) if run.own is not None else None
     for result in session.results:

@@ -1,7 +1,4 @@
-"""Reads the refused writes of a session's runs once more: before their data is removed, and at the program's end.
-
-`confman_tui.checks.durability.late` keeps them; this module decides when to read them, and reports the results.
-"""
+"""Finds late phantoms: re-reads the runs' rejected writes before their data is removed, and at shutdown."""
 
 from __future__ import annotations
 
@@ -18,24 +15,16 @@ from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.target.connection import Connection
 
 LEAVING_S = 1.0
-"""How long reading may take if the user wants to leave."""
 
 Amend = Callable[[ScenarioRun, Sequence[BrokenKey]], None]
 """Adds late phantoms to the results of a run, or of the repeated runs of which it was the last."""
 
 
 class LateCheck:
-    """Used on the session's loop, for one cluster."""
+    """Re-reads one cluster's rejected writes to find any that were applied late. Used on the session's loop."""
 
     def __init__(self, cluster: Connection, emit: Sink, amend: Amend, leaving: asyncio.Event, clock: Clock) -> None:
-        """
-        Args:
-            cluster: the cluster of the runs.
-            emit: takes the events.
-            amend: adds the phantoms to the results at the end, when those are complete.
-            leaving: set when the program ends.
-            clock: the clock of the writes' times.
-        """
+        """``amend`` is called at shutdown, when the results are complete. ``leaving`` is set when the user quits."""
         self._cluster = cluster
         self._emit = emit
         self._amend = amend
@@ -46,18 +35,18 @@ class LateCheck:
         self._found: dict[str, list[BrokenKey]] = {}
 
     async def keep(self, run: ScenarioRun, log: OperationLog, phantoms: set[str]) -> None:
-        """Keep the refused writes of a run that was just verified. ``phantoms``: those already found."""
+        """Remember the rejected writes of a run that was just verified. ``phantoms``: the keys already found."""
         await self._writes.take_in(run.stem, log, run.plan.payload_bytes, run.entries_before, phantoms)
         if len(self._writes):
             self._runs[run.stem] = run
 
     async def before_removal(self) -> None:
-        """Read the remaining refused writes now, because the runs' data is about to be removed."""
+        """Read the remaining rejected writes now, because the runs' data is about to be removed."""
         if self._writes.unread:
             await self._read()
 
     async def at_end(self, late_s: float) -> None:
-        """Read all of them for the last time, no earlier than ``late_s`` after the last one was refused."""
+        """Read all rejected writes for the last time, no earlier than ``late_s`` after the last rejection."""
         if not len(self._writes):
             return
         if (wait_s := self._writes.last_ended + late_s - self._clock()) > 0 and not self._leaving.is_set():

@@ -23,7 +23,6 @@ class RunFaults:
     """The part of the fault log from the run's creation on, with the schedule. Used on the session's loop."""
 
     def __init__(self, injector: FaultInjector, schedule: Schedule = ()) -> None:
-        """``schedule``: the steps of ``--faults`` in this run."""
         self.schedule = schedule
         self.began: float | None = None
         """When the run's first users started; None: not yet."""
@@ -38,11 +37,9 @@ class RunFaults:
 
     @property
     def cycles(self) -> list[FaultCycle]:
-        """The faults that were requested during the run."""
         return self._injector.log.cycles[self._first_cycle :]
 
     def planned(self, request: Fault, step: FaultStep, planned_s: float) -> None:
-        """Note the step that made a request, and its planned offset."""
         self._planned[request] = (step, planned_s)
 
     def missed(self, at: float, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
@@ -52,20 +49,20 @@ class RunFaults:
             self.skipped.append(f"'{step}' was skipped: {why}")
 
     def finding(self, elections: Sequence[Election]) -> Finding | None:
-        """Whether each fault happened and each node came back; None without faults."""
+        """Check that each fault took effect and each node recovered; None without faults."""
         log, cycles = self._injector.log, self.cycles
         for cycle in cycles:
             cycle.in_verdict = failed_to_return(cycle)
         return faults_finding(cycles, self.skipped, elections, self._injector.remedy, self.ended, log.down())
 
     def other_nodes_down(self) -> list[str]:
-        """The nodes that are down and that `finding` does not name: by member name, or else by URL."""
+        """Return the member names (or URLs) of the nodes that are down and that `finding` does not name."""
         log = self._injector.log
         hit = {cycle.node for cycle in self.cycles if cycle.recovered_at is not None}
         return [log.member_name(node) or node for node in log.down() if node not in hit]
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
-        """All requests in order; ``began``: when the run's first users started, if that was not noted."""
+        """Return all requested faults in order. ``began`` is the run's start, used if none was noted."""
         origin, log = began if self.began is None else self.began, self._injector.log
         cycles = {cycle.fault: cycle for cycle in self.cycles}
         found = [self._result(one, cycles.get(one), origin) for one in log.requests[self._first_request :]]

@@ -1,7 +1,7 @@
-"""The files of one run while it lasts: its seconds, its latencies, and Locust's.
+"""The files written during a run: its timeline, its latency logs, and Locust's CSV files.
 
-They are written to the run's own folder, where they stay readable even if the run is killed, and published in the
-output folder when they are complete. A hidden scratch folder stands in if the run has no folder.
+They are written to the run's folder (or else a hidden scratch folder), where they stay readable even if the run is
+killed, and are published in the output folder when complete.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
 
 
 class RunFiles:
-    """Open from its creation until `close`."""
+    """The open files of one run, from its start until `close`."""
 
     def __init__(
         self,
@@ -37,17 +37,9 @@ class RunFiles:
         started: float,
         report: Callable[[str], None],
     ) -> None:
-        """
-        Args:
-            plan: what runs.
-            settings: those in force.
-            folder: the run's own folder; None if there is none.
-            names: the names of its files, besides the tier, in its own folder and in the output folder. They differ for
-                a step of a series, of which the output folder only gets the timeline.
-            nodes: base URLs of the cluster's nodes.
-            started: seconds since the epoch.
-            report: called with a sentence if something can't be written; empty if all is well.
-        """
+        """Open the files. ``names`` are their stems in the run's folder and in the output folder; they differ for a
+        step of a series, which publishes only its timeline. ``started`` is in seconds since the epoch. ``report`` gets
+        each write error as a sentence, or "" if there is none."""
         name, stem = names
         self._report = report
         self._output_dir = settings.output_dir
@@ -65,7 +57,6 @@ class RunFiles:
                 LatencyLog(directory / WRITE_LOG, started) if plan.write_share > 0 else None,
             )
         self.prefix = directory / f"{settings.tier}-{name}"
-        """Prefix of Locust's files."""
         self._timeline = TimelineWriter(path_of(directory, settings.tier, name, "timeline.csv"), nodes)
         self._timeline_file: Path | None = None
         self._report_troubles()
@@ -76,7 +67,6 @@ class RunFiles:
                 self._report(one.trouble)
 
     def latencies(self, sample: SecondSample) -> None:
-        """Write a second's latencies, separately for reads and writes."""
         for log, kinds in zip(self._logs, (READ_KINDS, WRITE_KINDS), strict=True):
             if log is not None:
                 log.second(sample.start, sample.end, sample.of(kinds).latencies)
@@ -90,12 +80,10 @@ class RunFiles:
         generator: GeneratorSample | None,
         metrics: Mapping[str, NodeActivity],
     ) -> None:
-        """The same second as a row of the timeline; see `TimelineWriter.row`."""
         self._timeline.row(sample, view, marks, without_writes, generator, metrics)
         self._report_troubles()
 
     def close(self) -> None:
-        """Finish the files after the last second."""
         self._timeline_file = self._timeline.close()
         for log in filter(None, self._logs):
             log.close()

@@ -1,10 +1,7 @@
-"""Keeps the runs of a session: a folder for each, made before it begins and complete at its end.
+"""Saves a session's runs, each in a folder created before it begins. On errors, a run goes on without one.
 
-Used on the session's loop. Problems are reported at once, and the run continues without the folder.
-
-Each of repeated runs (``--repeat``) is a run of its own: comparing counts runs, and each has its seconds, elections and
-events. Their ``group`` says that they belong together. A series has a folder for itself and one for each step, whose
-``parent`` it is; a drill and its load share one.
+Each repeat (``--repeat``) has its own folder, since comparisons count runs; ``group`` links them. A series has a
+folder, which is the ``parent`` of its steps' folders. A drill and its load share one.
 """
 
 from __future__ import annotations
@@ -42,18 +39,15 @@ class Keeps(Protocol):
     clock: Clock
 
     @property
-    def cluster(self) -> Connection:
-        """The folder that the runs go to."""
+    def cluster(self) -> Connection: ...
 
-    def cluster_summary(self) -> dict[str, object]:
-        """The cluster's state for the JSON files."""
+    def cluster_summary(self) -> dict[str, object]: ...
 
-    def notice(self, text: str, level: Level, *, calls_for: int) -> None:
-        """Show a notice."""
+    def notice(self, text: str, level: Level, *, calls_for: int) -> None: ...
 
 
 class RunKeeping:
-    """The folders of the runs in progress."""
+    """Manages the folders and event recordings of the runs in progress. Used on the session's loop."""
 
     def __init__(self, session: Keeps) -> None:
         self._session = session
@@ -62,11 +56,9 @@ class RunKeeping:
         self._run: Recording | None = None
         """The recording of the latest run; None after its end."""
         self._series: Recording | None = None
-        """The folder of the series or sweep in progress."""
         self._series_folders: dict[str, RunFolder] = {}
-        """Those of all series of the session, by id."""
         self._series_group = self._group = ""
-        """Id of the first of the repeated runs in progress."""
+        """The ID of the first of the repeated runs in progress."""
 
     async def look_around(self) -> None:
         """Collect facts about the machine and the program before the first run; reads some files."""
@@ -74,7 +66,6 @@ class RunKeeping:
             self._here = await asyncio.to_thread(circumstances_here)
 
     def take(self, event: Event) -> None:
-        """Record the front end's events during a run."""
         self._state.take(event)
         run, series = self._run, self._series
         if run is None and series is None:
@@ -116,7 +107,6 @@ class RunKeeping:
         self._run = self._recording(folder)
 
     def _end_run(self) -> None:
-        """Note the end of the latest run, even if it failed."""
         recording, self._run = self._run, None
         if recording is not None:
             self._end(recording)
@@ -129,8 +119,7 @@ class RunKeeping:
     # -- series
 
     def begin_series(self, series: Series, settings: Settings, fields: Mapping[str, Any] | None = None) -> str:
-        """Create the folder of a series or sweep; runs until its end are its steps. Returns its id; empty if the folder
-        can't be created."""
+        """Create the folder of a series or sweep; later runs are its steps. Returns its ID, or "" on failure."""
         self._end_run()
         sweep = series.kind is SeriesKind.ENTRIES
         name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"
@@ -171,13 +160,11 @@ class RunKeeping:
     # -- a watch
 
     def begin_watch(self, settings: Settings) -> None:
-        """Create the folder of a watch."""
         at = self._session.clock()
         more = {"id": id_for(at, WATCH), "tier": "", "payload_bytes": None}
         self._series = self._recording(self._new_folder("watch", WATCH, settings, more), sparse=True)
 
     def end_watch(self, watched: Watched, verdict: Verdict) -> None:
-        """Complete it."""
         if self._series is not None:
             at, folder = self._session.clock(), self._series.folder
             figures = Figures(elections=sum(watched.elections.values()), **fields_of(verdict))
@@ -218,6 +205,5 @@ class RunKeeping:
         self._session.notice(str(error), Level.ERROR, calls_for=EXIT_UNWRITTEN)
 
     def close(self) -> None:
-        """Finish all folders at the session's end."""
         self._end_run()
         self.series_announced()

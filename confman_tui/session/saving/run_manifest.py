@@ -1,4 +1,4 @@
-"""Fills the manifest of a kept run before it begins."""
+"""Builds the manifest (``run.json``) of a saved run before the run begins."""
 
 from __future__ import annotations
 
@@ -18,17 +18,7 @@ from confman_tui.settings.scenarios import Routing, Target
 def manifest_for(
     kind: Kind, name: str, at: float, settings: Settings, cluster: Connection, here: Circumstances, **more: Any
 ) -> Manifest:
-    """The manifest of any run before it begins.
-
-    Args:
-        kind: The kind of run.
-        name: The name for its folder.
-        at: When it begins.
-        settings: The settings in force on this cluster.
-        cluster: The cluster on which it runs.
-        here: Facts about machine and program.
-        more: Further fields, which take precedence.
-    """
+    """Return the manifest of a run that begins at ``at``. Fields in ``more`` take precedence."""
     common = Manifest(
         id=id_for(at, name, settings.tier),
         kind=kind,
@@ -67,7 +57,6 @@ def manifest_for(
 
 
 def planned(plan: RunPlan, entries_before: int) -> dict[str, Any]:
-    """The manifest's fields from the plan of a scenario's run."""
     return {
         "of_scenario": plan.scenario,
         "workload": plan.workload.description,

@@ -1,8 +1,4 @@
-"""Records one scenario's run: turns the engine's seconds into events and rows of files, and its outcome into a result.
-
-A second passes through `ScenarioRun.post_sample` on the engine's thread and `ScenarioRun.record_sample` on the
-session's loop, and then goes to the front end as `SampleRecorded`.
-"""
+"""Records one scenario's run: turns the engine's samples into events and file rows, and its outcome into a result."""
 
 from __future__ import annotations
 
@@ -64,27 +60,23 @@ from confman_tui.workloads.data.space import Space
 STOPS_WITHIN_S = 3.0
 """How long writes may go on after the second that shows that they must end."""
 INTERRUPTED = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran", "interrupted")
-"""The reason of a run during which the program was ended."""
+"""The exit reason of a run during which the program was ended."""
 
 
 class ScenarioRun:
-    """Records the results of one plan. Used on the session's loop, except for `post_sample`.
-    `take` gets the session's events meanwhile."""
+    """Records the results of one plan. Used on the session's loop, except for `post_sample`."""
 
     outcome: RunOutcome | None = None
     """Set by the caller within `recording` when the engine's run has ended."""
     own: ScenarioResult | None = None
     """The result of this run alone (not of its repeats), once it is saved."""
     is_step: bool
-    """Whether it is a step of a series."""
     name: str
     """The scenario's name, with its number of users."""
     stem: str
-    """The name of its files, besides the tier."""
+    """The run's file names, without the tier."""
     faults: RunFaults
-    """Faults during the run."""
     _reported: set[str]
-    """Problems that were already reported."""
     _scraped: dict[str, float]
     """By node: the end of the last scrape that is in the timeline."""
 
@@ -104,21 +96,8 @@ class ScenarioRun:
         space: Space | None = None,
         is_trial: bool = False,
     ) -> None:
-        """
-        Args:
-            plan: the plan.
-            settings: the settings in force on this cluster.
-            entries_before: number of entries on the cluster before the run.
-            engine: runs the plan.
-            cluster: the cluster on which it runs.
-            emit: takes the events.
-            clock: the clock for their times.
-            stem: for a step of a series, the name of its files in the output folder.
-            thresholds: the run's thresholds.
-            schedule: the run's fault schedule.
-            space: what was left of the cluster's quota before it.
-            is_trial: whether it is a trial of a capacity search.
-        """
+        """``stem`` names a series step's files in the output folder. ``space`` is the quota left before the run.
+        ``is_trial`` marks a trial of a capacity search."""
         self.plan = plan
         self.entries_before = entries_before
         self.account = Account()
@@ -162,7 +141,6 @@ class ScenarioRun:
     # -- events during the run
 
     def take(self, event: Event) -> None:
-        """Record what happens to the cluster during the run or its verification."""
         elections = len(self.account.elections)
         self.account.take(event)
         match event:
@@ -185,8 +163,7 @@ class ScenarioRun:
         return tuple(replace(one, reads_failed=failed.get(one.node, 0)) for one in found)
 
     def change_rate(self, factor: float) -> bool:
-        """Multiply an open loop's rate, within the limits of ``--rate``, and report it. False if this is a closed loop
-        or has ended."""
+        """Multiply an open loop's rate within the limits of ``--rate``. False for a closed loop or an ended run."""
         before = self._rate
         if before is None or self.outcome is not None:
             return False
@@ -204,13 +181,13 @@ class ScenarioRun:
         return True
 
     def post_sample(self, sample: SecondSample) -> None:
-        """A second has ended. Called by the engine, on its thread; must return at once."""
+        """Hand a second's sample to the session's loop. Called on the engine's thread; must return at once."""
         # The loop may be gone if the user left at once.
         if not self._loop.is_closed():
             self._loop.call_soon_threadsafe(self.record_sample, sample)
 
     def record_sample(self, sample: SecondSample) -> None:
-        """A second has ended: an event, a row of the timeline, and reads for the election meter."""
+        """Pass a second's sample to the files, the thresholds, the election meter and the front end."""
         view = self._monitor.view
         used = self._cluster.watch.latest
         self._cluster.watch.align(sample.end)
@@ -236,7 +213,7 @@ class ScenarioRun:
             self._engine.stop_run()
 
     def _warn_of_connection_limit(self, sample: SecondSample) -> None:
-        """A node that dies resets connections once; one at its limit keeps doing so."""
+        """Warn of repeated resets: a node that dies resets connections once, but one at its limit keeps doing so."""
         self._resetting_s = self._resetting_s + 1 if sample.failed.get(Cause.RESET) else 0
         setting = self._cluster.system.facts.connection_limit_setting
         if setting and self._resetting_s == 3:
@@ -264,7 +241,6 @@ class ScenarioRun:
             self._files.row(sample, view, marks, without, used, self._new_metrics())
 
     def _new_metrics(self) -> dict[str, NodeActivity]:
-        """What was scraped since the last row, by node."""
         metrics, new = self._monitor.metrics, dict[str, NodeActivity]()
         for node in self._monitor.nodes:
             activity = metrics.activity_in_run(node, self._scraped.get(node, self._began))
@@ -282,10 +258,9 @@ class ScenarioRun:
 
     @contextmanager
     def recording(self) -> Iterator[RunPlan]:
-        """Within this context, seconds are written to the timeline. Returns the plan for the engine, with the prefix of
-        Locust's files. The caller sets `outcome` inside; the files are published at the end.
+        """Write samples to the timeline within this context, and yield the plan with the prefix of Locust's files.
 
-        If a folder is not writable, that is reported at once, and the run continues for its figures.
+        The caller sets `outcome` inside; the files are published at the end. Write errors don't stop the run.
         """
         names, at = (self.name, self.stem), self._clock()
         files = self._files = RunFiles(
@@ -314,15 +289,8 @@ class ScenarioRun:
         ended_as_meant: bool = False,
         interrupted: bool = False,
     ) -> ScenarioResult:
-        """Make the run's result, without writing it.
-
-        Args:
-            verification: the verification of its writes; None if there was none.
-            registry: the tier's file of keys.
-            reads_verdict: the verdict on reads of registers; None if reads were not checked.
-            ended_as_meant: whether stopping was the planned end of a run without a duration.
-            interrupted: whether the program was ended meanwhile.
-        """
+        """Build the run's result without saving it. ``registry`` is the tier's key file. ``ended_as_meant``: stopping
+        was the planned end of a run without a duration. ``interrupted``: the program was ended meanwhile."""
         assert self.outcome is not None
         aborted = self._thresholds.aborted or self._full
         outcome = self.outcome
@@ -379,13 +347,9 @@ class ScenarioRun:
         return tuple(NodeMetrics(node, activity) for node, activity in found.items() if activity is not None)
 
     def save(self, result: ScenarioResult, own: ScenarioResult | None = None, *, again: bool = False) -> ScenarioResult:
-        """Write the files about the whole run; returns the result with their names. Problems become notices and don't
-        affect the result.
+        """Save the result of all repeats so far, and return it with its file names. Errors become notices.
 
-        Args:
-            result: of all repeated runs so far, for the output folder.
-            own: the result of this run alone, for its own folder, if that is different.
-            again: the files were already written, and the result has changed.
+        ``own`` is this run's result alone, for its own folder, if that differs. ``again``: the result was saved before.
         """
         result = replace(result, run_id=self.folder.id if self.folder is not None else "")
         self.keep(replace(own or result, run_id=result.run_id))
@@ -400,12 +364,11 @@ class ScenarioRun:
         return result
 
     def _with_troubles(self, result: ScenarioResult) -> ScenarioResult:
-        """The result with the files that could not be written."""
+        """Return the result with an exit reason for each file that could not be written."""
         unwritten = [ExitReason(EXIT_UNWRITTEN, text, "files not written") for text in sorted(self._reported)]
         return replace(result, troubles=tuple(dict.fromkeys((*result.troubles, *unwritten))))
 
     def keep(self, own: ScenarioResult) -> None:
-        """Save the result of this run alone to its folder."""
         self.own = self._with_troubles(own)
         self.writer.save_scenario(self.own)
 

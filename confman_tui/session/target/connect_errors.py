@@ -1,4 +1,4 @@
-"""Gives a failure to connect its real cause."""
+"""Diagnoses connection failures, so that error messages name the real cause."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ LOGIN_WITHIN_S = 2.0
 
 
 def ignored_variables(settings: Settings) -> str:
-    """A clause that mentions ``--from-env`` if variables of etcdctl or consul were ignored; empty otherwise."""
+    """Return a hint at ``--from-env`` if environment variables of etcdctl or consul were ignored, else ""."""
     names = () if settings.from_env or settings.demo else variables_set(os.environ)
     return f"; --from-env would use {', '.join(names)}" if names else ""
 
@@ -52,7 +52,7 @@ async def refuse_unusable(settings: Settings, failing: Sequence[str], expected: 
 
 
 async def check_access(settings: Settings, client: ConfmanClient, view: ClusterView) -> None:
-    """Raise ClusterError if no node tells its status because the credentials are refused: waiting would not help."""
+    """Raise ClusterError if rejected credentials hide every node's status: waiting would not help."""
     node = next((one.node for one in view.nodes if one.state is NodeState.WRONG), None)
     if node is None or _any_status(view):
         return
@@ -71,7 +71,7 @@ async def check_access(settings: Settings, client: ConfmanClient, view: ClusterV
 
 
 async def why_no_leader(settings: Settings, system: System, view: ClusterView) -> str:
-    """What can be added to "no leader" when no node tells its status; it begins with a semicolon, or is empty."""
+    """Return a clause ("; …") to append to "no leader" when no node reports its status; may be empty."""
     if _any_status(view):
         return ""
     for node in view.nodes:
@@ -82,7 +82,7 @@ async def why_no_leader(settings: Settings, system: System, view: ClusterView) -
 
 
 async def _cannot_check_tokens(settings: Settings, system: System, node: str) -> bool:
-    """Without a leader, Consul responds to a valid token as it does to a wrong one."""
+    """Return whether this is a leaderless Consul node, which rejects valid tokens just like wrong ones."""
     return system is SYSTEMS["consul"] and await consul_lacks_leader(node, context_for([node], TlsOptions.of(settings)))
 
 

@@ -1,7 +1,4 @@
-"""The cluster in use, with everything that belongs to it: its nodes, their monitor, faults, and this program's data.
-
-Created when the nodes' addresses are known, and closed as a whole, including the demo cluster's processes.
-"""
+"""The connection to the cluster in use, created once the nodes' addresses are known and closed as a whole."""
 
 from __future__ import annotations
 
@@ -52,33 +49,24 @@ from confman_tui.systems.interface import System
 from confman_tui.workloads.support import unsupported_scenarios
 
 MakeDemo = Callable[[Settings], DemoControl]
-"""Creates the demo cluster from the settings, without starting it; raises UsageError. The command line passes this in,
-so that nothing else depends on the demo cluster."""
+"""Creates the demo cluster without starting it; raises UsageError. Passed in, so that only `cli` imports the demo."""
 
 DEMO_READY_S, DEMO_LOOK_S = 6.0, 0.3
-"""How long the demo cluster may take before polling begins anyway and shows what is missing; and how often to check for
-a stop meanwhile."""
+"""After the timeout, polling begins anyway and shows what is missing."""
 ASK_TIMEOUT_S = 5.0
 """Time limit of requests that are not part of the load; ``--request-timeout`` if that is longer."""
 DATA_TIMEOUT_S = 60.0
-"""The same for seeding and removing data, where many requests at once may have to wait for each other. They are given
-up earlier if another node leads."""
+"""Timeout for seeding and removal, whose requests may queue. They end earlier if the leader changes."""
 MOST_PROBE_TIMEOUT_S = 10.0
-"""A probe write's deadline is ``--request-timeout``, but at most this."""
 FIRST_POLLS_S = 2.0
 """How long to wait for the first poll of each node before waiting for a leader."""
 CERTIFICATES_EVERY_S = 600.0
-"""A long watch must notice that they were renewed."""
+"""Certificates are re-read, so that a long ``watch`` notices their renewal."""
 PROGRESS_EVERY_S = 0.5
-"""Seconds between two events of the wait for a leader."""
 
 
 async def start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
-    """Start the demo cluster and wait until it is ready or a stop comes.
-
-    Raises:
-        UsageError: a port or the data folder can't be used.
-    """
+    """Start the demo cluster; wait until it is ready or stopped. Raises UsageError for an unusable port or folder."""
     try:
         return await _start_demo(make, settings, stop)
     except UsageError:
@@ -104,7 +92,7 @@ async def _start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -
 
 
 class Connection:
-    """Belongs to one event loop."""
+    """Owns the clients, monitors, fault injector, data and demo processes of one cluster. Used on one event loop."""
 
     def __init__(
         self,
@@ -117,17 +105,7 @@ class Connection:
         clock: Clock,
         ending: asyncio.Event | None = None,
     ) -> None:
-        """
-        Args:
-            settings: what was asked for.
-            found: its nodes, and what they are.
-            demo: the demo cluster's processes, if it is used.
-            engine: gets the leader and the nodes that serve reads as targets of its requests.
-            emit: takes the events.
-            stop: set when the present activity must end.
-            clock: the clock for all times.
-            ending: set when the program must end; None: never.
-        """
+        """``stop`` is set when the current activity must end, and ``ending`` (if given) when the program must."""
         nodes = found.nodes
         self.found = found
         self.demo = demo
@@ -142,11 +120,9 @@ class Connection:
         self.connection_limit: ConnectionLimit | None = None
         host = parse_node(settings.host)
         self.entry = host if host in nodes else nodes[0]
-        """The cluster's entry address."""
         timeout_s = self.request_timeout_s
         options = TlsOptions.of(settings)
         self.insecure = options.insecure and needs_tls(nodes)
-        """Whether certificates of nodes are not checked."""
         # What reads ask for is only for those that are measured.
         access = replace(found.access, consistency="")
         written = WrittenKeys() if self.system.facts.is_plugin else None
@@ -184,17 +160,14 @@ class Connection:
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """All endpoints, given or discovered."""
         return self.monitor.nodes
 
     @property
     def system(self) -> System:
-        """What the nodes are."""
         return SYSTEMS[self.found.access.system]
 
     @property
     def request_timeout_s(self) -> float:
-        """How long the load waits for an answer, in seconds."""
         return self._settings.request_timeout_s or self.system.facts.request_timeout_s
 
     @property
@@ -204,7 +177,6 @@ class Connection:
 
     @property
     def secret(self) -> str:
-        """The API key, for a system that takes one; the default one is Confman's."""
         return secret_for(self.system, self._settings)
 
     def _cpu_meter(self) -> CpuMeter:
@@ -237,7 +209,6 @@ class Connection:
     # -- what the monitor calls
 
     def on_view(self, view: ClusterView) -> None:
-        """A poll ended."""
         self._pause_probe_while_full()
         if self.demo is not None and (view.leader is None or len(view.answering) < len(self.nodes)):
             for ended in self.demo.take_ended():
@@ -248,7 +219,7 @@ class Connection:
         )
 
     def _pause_probe_while_full(self) -> None:
-        """A dashboard that is left open must not write the last bytes of the quota."""
+        """Pause the probe near the quota: a dashboard that is left open must not write the last bytes."""
         full = self.dataset.claimed and self.dataset.polled_space.left == 0
         if full and self._probe_paused is None:
             self._probe_paused = asyncio.create_task(self.monitor.observer.stop_probe())
@@ -258,14 +229,13 @@ class Connection:
             self._probe_paused = None
             self.monitor.observer.start_probe()
 
-    # -- life
+    # -- start and end
 
     async def begin(self) -> None:
-        """Poll the nodes until one leads, and check the API key there; returns soon after a stop.
+        """Poll the nodes until one leads, and check the credentials there; returns soon after a stop.
 
-        Raises:
-            ClusterError: a node is not a Confman node, its certificate is not accepted, there was no leader within
-                ``--wait``, or the key was refused.
+        Raises ClusterError for a wrong system, an untrusted certificate, no leader within ``--wait``, or a rejected
+        key.
         """
         if self.insecure:
             text = "--insecure: certificates of nodes are not checked, so a man in the middle can read the API key"
@@ -300,8 +270,7 @@ class Connection:
         self._certificates = asyncio.get_running_loop().call_later(CERTIFICATES_EVERY_S, again)
 
     async def _refuse_wrong_endpoints(self) -> None:
-        """Raise ClusterError, with the cause, if an endpoint is something else or refuses the credentials. Monitoring
-        goes on while another endpoint works."""
+        """Raise ClusterError for a wrong system or rejected credentials; monitoring needs one good endpoint."""
         view, now = self.monitor.view, self._clock()
         try:
             if self.demo is None and not self.found.assumed:
@@ -318,15 +287,9 @@ class Connection:
         await check_access(self._settings, self.client, view)
 
     async def wait_for_leader(self, phase: Phase = Phase.WAITING) -> str | None:
-        """The endpoint for writes; waits up to ``--wait`` for a leader and shows the progress. None after a stop.
+        """Return the write endpoint, waiting up to ``--wait`` with progress shown in ``phase``; None after a stop.
 
-        Args:
-            phase: the phase in which the wait is shown. `Phase.WAITING` begins only if the wait takes more than a
-                moment.
-
-        Raises:
-            ClusterError: there was no leader within that time; the text has each node's state. In `Phase.FINDING` also:
-                a node is no Confman, or its certificate does not fit.
+        Raises ClusterError with each node's state on timeout, and in `Phase.FINDING` for a wrong system or certificate.
         """
         monitor, wait_s, stop = self.monitor, self._settings.wait_s, self._stop
         began, announced = self._clock(), phase is not Phase.WAITING
@@ -349,11 +312,7 @@ class Connection:
         return monitor.view.write_endpoint
 
     async def count_entries(self) -> int | None:
-        """The number of entries on the cluster; the count continues through elections. None after a stop.
-
-        Raises:
-            ClusterError: no leader within ``--wait``, or the cluster did not answer.
-        """
+        """Count the cluster's keys, through elections; None after a stop. Raises ClusterError if it is unavailable."""
         if await self.wait_for_leader() is None:
             return None
         requests = LeaderRequests(lambda: self.monitor.view.write_endpoint, self._stop)
@@ -375,7 +334,7 @@ class Connection:
         return self.demo is not None and self._settings.demo_data is None
 
     def summary(self) -> dict[str, object]:
-        """``nodes``, ``leader``, ``term`` and ``system`` for the JSON documents, and ``insecure`` if set."""
+        """Return ``nodes``, ``leader``, ``term``, ``system`` and, if set, ``insecure`` for the JSON documents."""
         view = self.monitor.view
         summary: dict[str, object] = {"nodes": list(self.nodes), "leader": view.leader, "term": view.term}
         summary["system"] = self.found.title
@@ -392,7 +351,6 @@ class Connection:
         return tuple(kind for kind in HURTING if not means.why_not(kind) and (near or kind in means.commands))
 
     def configuration(self, settings: Settings) -> ConfigurationChanged:
-        """The configuration of the next runs according to these settings."""
         tier, ours = self.dataset.tier, self.demo is not None
         return ConfigurationChanged(
             tier=tier.name,
@@ -424,7 +382,7 @@ class Connection:
         )
 
     async def leave(self) -> None:
-        """End everything that belongs to it: polls, connections, pauses of nodes, the demo cluster's processes."""
+        """Resume paused nodes, and end the polls, the connections and the demo cluster's processes."""
         self.incidents.injector.resume_all()
         if self._users_nodes is not None:
             for down in self.incidents.tracker.left_down():

@@ -20,7 +20,7 @@ from confman_tui.settings.scenarios import Reads, Routing
 RESERVED = 30
 """For polls, seeding, verification and other programs."""
 RESERVED_IN_STALL = 80
-"""The same with probe writes that hang."""
+"""More are reserved during a stall, when probe writes hang."""
 STALL_S = 24.0
 """How long requests hang behind a paused leader, with Consul's default timing."""
 ASK_WITHIN_S = 2.0
@@ -32,11 +32,10 @@ class ConnectionLimit:
 
     connections: int
     setting: str
-    """The name of the server's setting."""
 
     @classmethod
     async def read(cls, client: ConfmanClient, nodes: Sequence[str], given: int | None) -> ConnectionLimit | None:
-        """The limit of ``--max-connections``, or else the one that the nodes report; None if there is none."""
+        """Return ``--max-connections``, or else the lowest limit that the nodes report; None without a limit."""
         if given is not None:
             return cls(given, "--max-connections")
         setting = client.system.facts.connection_limit_setting
@@ -57,20 +56,13 @@ class ConnectionLimit:
         return f"{self.connections} connections from one address ({self.setting})"
 
     def safe_users(self, request_timeout_s: float, beside: int = 0) -> int:
-        """How many users can send to one node, even through a stall."""
+        """Return how many users can send to one node, even through a stall."""
         return max(1, max(self.connections - RESERVED_IN_STALL - beside, 30) // ceil(STALL_S / request_timeout_s))
 
     def check(self, plan: RunPlan, nodes: int, *, stalls: bool, beside: int = 0) -> str:
-        """A warning if an unplanned stall would exceed the limit; empty otherwise.
+        """Raise UsageError if the run exceeds the limit; return a warning if an unplanned stall would, else "".
 
-        Args:
-            plan: the run.
-            nodes: how many get load.
-            stalls: whether the run will pause or isolate a node.
-            beside: connections to a node for watchers and leases.
-
-        Raises:
-            UsageError: the run would exceed it.
+        ``nodes`` get load. ``stalls``: the run pauses or isolates a node. ``stream_connections`` are per node.
         """
         # Users of a node that fails move to the others.
         shared_by = max(1, nodes - 1) if _one_node_per_user(plan) else 1

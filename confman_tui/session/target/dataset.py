@@ -1,7 +1,4 @@
-"""The benchmark's data on the cluster: reserves a tier, seeds it, restores it and removes it.
-
-It runs the cluster package's seeding and removal, with the present leader, progress events and a way to stop.
-"""
+"""The benchmark's data on the cluster: reserves a tier, seeds it, resets it and removes it."""
 
 from __future__ import annotations
 
@@ -45,9 +42,8 @@ from confman_tui.workloads.keyspace import KeySpace
 from confman_tui.workloads.probe import key_prefix
 
 PROGRESS_EVERY_S = 0.1
-"""Least seconds between two events about the same progress."""
 SURE_S = 0.5
-"""Least seconds before the remaining time is estimated, since the first write takes longer than the others."""
+"""The remaining time is not estimated earlier, since the first write takes longer than the others."""
 
 
 class Progress:
@@ -60,7 +56,6 @@ class Progress:
         self._first: int | None = None
 
     def __call__(self, done: int, total: int) -> None:
-        """Report that ``done`` of ``total`` are done."""
         at = time.monotonic()
         if self._first is None:
             self._first = done
@@ -91,9 +86,8 @@ class Dataset:
         self.keys: tuple[tuple[str, str], ...] = ()
         """The seeded (namespace, key) pairs, and those added by `fill`."""
         self.seeded_bytes = 0
-        """Size of the seeded values."""
         self._seeded_keys: tuple[tuple[str, str], ...] = ()
-        """Only the seeded pairs, while there are added ones."""
+        """Only the seeded pairs, while `fill` has added others."""
         self.seeded = False
         """Whether all of the tier's keys exist."""
         self.maybe_overwritten = False
@@ -117,11 +111,10 @@ class Dataset:
         """Counted once, because that is expensive for a large cluster."""
         self.registry_files: tuple[str, ...] = ()
         self.before_removing: Callable[[], Awaitable[None]] | None = None
-        """Called before entries that runs have written are removed."""
+        """Called before keys that runs have written are removed."""
 
     @property
     def namespaces(self) -> tuple[str, ...]:
-        """The tier's namespaces."""
         return namespaces_of(self.tier)
 
     def _leader(self) -> str | None:
@@ -133,7 +126,7 @@ class Dataset:
         return self.tier.value_bytes or self.settings.payload_bytes
 
     async def space(self) -> Space:
-        """What is left of the cluster's quota, as the nodes tell it now."""
+        """Request the remaining quota from the nodes."""
         found = await Space.on(self._client, self._monitor.view.answering)
         if found.assumed and not self._space.assumed:
             outcome = "it is not checked" if found.left is None else "etcd's default of 2 GB is assumed"
@@ -146,7 +139,7 @@ class Dataset:
         return found
 
     def _warn_of_unread_quota(self, found: Space) -> None:
-        """One member that runs out of space stops the writes of the whole cluster."""
+        """Warn of members with an unknown quota: one that runs out of space stops the whole cluster's writes."""
         unread = [one.name for one in self._monitor.view.membership.members if one.endpoint not in found.read_on]
         if unread and unread != self._quota_unread:
             text = f"the quota is not checked on {', '.join(unread)}: a smaller one there can stop all writes"
@@ -156,13 +149,12 @@ class Dataset:
 
     @property
     def polled_space(self) -> Space:
-        """The same without a request: by the last known quota, and the database sizes in the latest polls."""
+        """The remaining quota without a request: from the last known quota and the polled database sizes."""
         health = self._monitor.health.current if self._space.limit is not None else None
         sizes = [member.db_bytes for member in health.members if member.db_bytes] if health is not None else []
         return self._space.at(max(sizes)) if sizes else self._space
 
     async def count_keys(self, node: str) -> int:
-        """The number of keys on the cluster."""
         if self._client.system.facts.has_namespaces:
             with contextlib.suppress(KeyReadOnlyError):
                 return await self._client.count_entries(node)
@@ -176,7 +168,7 @@ class Dataset:
         return self._lease is not None
 
     async def claim(self) -> None:
-        """Reserve the tier of this cluster; raises ClusterError that names its user if it is taken."""
+        """Reserve the tier on this cluster; raises ClusterError, naming the owner, if it is taken."""
         self._lease = await self._acquire(self.tier.name)
         self.dirty = True
 
@@ -188,11 +180,9 @@ class Dataset:
             raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
 
     async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
-        """Find this program's data on the cluster, of the requested tier or of all. `remove_leftovers` removes the free
-        namespaces.
+        """Find this program's data on the cluster, for the requested tier or all.
 
-        Args:
-            claimed_elsewhere: include tiers claimed by programs on other machines, which may or may not still run.
+        ``claimed_elsewhere`` includes tiers claimed from other machines, whose programs may or may not still run.
         """
         node = self._leader() or self._monitor.live()[0]
         seen = await removal.survey(
@@ -250,8 +240,7 @@ class Dataset:
         return await removal_text(self._client, self._monitor.view, set(namespaces) - set(SHARED_NAMESPACES))
 
     async def seed(self, payload_bytes: int | None = None) -> None:
-        """Write the tier's keys, with values of the configured or another size, and the registry file. After a stop, it
-        counts as unseeded. Raises UsageError if they would not fit."""
+        """Write the tier's keys and registry; a stop leaves it unseeded. Raises UsageError if over quota."""
         (await self.space()).check("seeding", self.tier.keys, payload_bytes or self.usual_bytes)
         await check_value_size(self._client, self._leader(), payload_bytes or self.usual_bytes)
         self.dirty = True
@@ -304,17 +293,14 @@ class Dataset:
                 raise
 
     async def reseed(self, payload_bytes: int) -> None:
-        """Remove all data and seed again with values of this size. After a stop, it counts as unseeded.
-
-        Cheaper than `reset` for large values, because nothing is read.
-        """
+        """Remove all data and seed values of this size. Cheaper than `reset` for large values, as nothing is read."""
         await self._remove(self.namespaces, self._stop)
         await self.remove_spent_probe_keys()
         if not self._stop.is_set():
             await self.seed(payload_bytes)
 
     async def fill(self, count: int) -> None:
-        """Write ``count`` additional entries, which are then read like the seeded ones; fewer after a stop."""
+        """Write ``count`` additional keys, which are then read like the seeded ones; fewer after a stop."""
         (await self.space()).check("seeding", count, self.seeded_bytes)
         self._seeded_keys = self._seeded_keys or self.keys
         more = await seeding.fill(
@@ -329,7 +315,7 @@ class Dataset:
         self.keys = (*self.keys, *more)
 
     async def remove_filled(self) -> None:
-        """Remove the entries written by `fill`, even after a stop."""
+        """Remove the keys written by `fill`, even after a stop."""
         if self._seeded_keys:
             self.keys, self._seeded_keys = self._seeded_keys, ()
             await self._reset(self._ending)
@@ -366,10 +352,9 @@ class Dataset:
         )
 
     async def change_tier(self, name: str) -> None:
-        """Reserve the other tier and clean the present one. After a stop, the present tier stays reserved but unseeded.
+        """Reserve the named tier and clean the current one, which a stop leaves reserved but unseeded.
 
-        Raises:
-            ClusterError: the other tier is in use, or the cluster accepts no writes; the present tier stays as it is.
+        Raises ClusterError, leaving the current tier as it is, if the new one is in use or writes fail.
         """
         if not self.claimed:
             self.settings, self.tier = replace(self.settings, tier=name), TIERS[name]
@@ -414,7 +399,6 @@ class Dataset:
             self._emit(NoticeGiven(Level.INFO, f"the benchmark's keys are {removed}; {words}", self._clock()))
 
     async def release(self) -> None:
-        """Release the tier, whatever happens to the data."""
         lease, self._lease = self._lease, None
         if lease is not None:
             await lease.release(self._client, self._leader)

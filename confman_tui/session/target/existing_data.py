@@ -1,5 +1,4 @@
-"""Existing data of the cluster that is only read (``--namespace`` with ``--read-only``): nothing is ever seeded,
-written, claimed or removed."""
+"""Existing data that is only read (``--namespace`` with ``--read-only``), never seeded, claimed or removed."""
 
 from __future__ import annotations
 
@@ -17,11 +16,11 @@ from confman_tui.systems import ETCD
 from confman_tui.workloads.data.removal import Survey
 
 MOST_KEYS = 100_000
-"""Most keys to choose from, shared equally among the namespaces. Listing more would strain the cluster."""
+"""Shared equally among the namespaces. Listing more would strain the cluster."""
 
 
 class ExistingData(Dataset):
-    """The entries of the namespaces named by the user. Operations that would change them are refused."""
+    """The keys of the user's namespaces. Changing them raises UsageError; claiming and cleaning do nothing."""
 
     @property
     def namespaces(self) -> tuple[str, ...]:
@@ -30,7 +29,7 @@ class ExistingData(Dataset):
         return names if self._client.system is ETCD else tuple(name.lstrip("/") or "/" for name in names)
 
     async def count_keys(self, node: str) -> int:
-        """The number of keys on the cluster or, for a user who may not count them, of those that are read."""
+        """Count the cluster's keys or, for a user who may not count them, the keys that are read."""
         with contextlib.suppress(KeyReadOnlyError):
             return await super().count_keys(node)
         return len(self.keys)
@@ -42,15 +41,10 @@ class ExistingData(Dataset):
         """Does nothing: leftovers could not be removed anyway."""
 
     async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
-        """Empty: this program has no data there."""
         return Survey("", (), ())
 
     async def seed(self, payload_bytes: int | None = None) -> None:
-        """Find the existing keys; after a stop they stay unknown.
-
-        Raises:
-            ClusterError: a namespace has no entries.
-        """
+        """List the existing keys; after a stop they stay unknown. Raises ClusterError if a namespace is empty."""
         keys: list[tuple[str, str]] = []
         progress = Progress(Phase.SEEDING, self._emit)
         with contextlib.suppress(StoppedError):
@@ -76,26 +70,21 @@ class ExistingData(Dataset):
         return found
 
     async def remove_leftovers(self) -> None:
-        """Raises UsageError."""
         raise UsageError("--read-only: nothing is removed from this cluster")
 
     async def reset(self) -> None:
-        """Raises UsageError."""
         raise UsageError("--read-only: the data stays as it is")
 
     async def reseed(self, payload_bytes: int) -> None:
-        """Raises UsageError."""
         raise UsageError("--read-only: the data stays as it is, so that payloads can't be varied")
 
     async def fill(self, count: int) -> None:
-        """Raises UsageError."""
         raise UsageError("--read-only: no keys are added")
 
     async def remove_filled(self) -> None:
         """Does nothing: no entries were added."""
 
     async def change_tier(self, name: str) -> None:
-        """Raises UsageError."""
         raise UsageError("--read-only: no tier is seeded; the keys of --namespace are read")
 
     async def clean(self) -> None:

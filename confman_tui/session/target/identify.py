@@ -1,4 +1,4 @@
-"""Which cluster is meant: its nodes, what they are, and as whom they are asked."""
+"""Identifies the cluster from the settings: its nodes, system, protocol and credentials."""
 
 from __future__ import annotations
 
@@ -32,33 +32,29 @@ from confman_tui.systems.registry import reference
 
 @dataclass(frozen=True, slots=True)
 class ClusterFound:
-    """The nodes, and what they are."""
+    """The nodes of an identified cluster, and how to access them."""
 
     nodes: tuple[str, ...]
-    """Base URLs."""
     access: Access = CONFMANS_ACCESS
     version: str = ""
-    """Of the nodes' program; empty where it is not known."""
+    """The server's version; empty if unknown."""
     assumed: bool = False
-    """Whether no node has answered yet, so that they may be another system or need another protocol."""
+    """Whether no node has responded yet, so that the system or the protocol may turn out to be wrong."""
     membership: Membership | None = None
     """With ``nodes`` as its endpoints; None if the system does not list its members."""
     offers_grpc: bool = False
     """Whether workloads that prefer gRPC get it, whatever ``access`` says."""
 
     def access_for(self, workload: Workload) -> Access:
-        """How the users of a workload reach the nodes."""
         return replace(self.access, protocol=GRPC) if workload.prefers_grpc and self.offers_grpc else self.access
 
     @property
     def title(self) -> str:
-        """The system with its version."""
         return f"{SYSTEMS[self.access.system].facts.title} {self.version}".strip()
 
 
 def nodes_of(settings: Settings) -> tuple[str, ...]:
-    """The nodes that ``--nodes`` or ``--host`` name, or the system's default ones; raises UsageError when one is
-    malformed."""
+    """Return the nodes of ``--nodes`` or ``--host``, or the system's defaults. Raises UsageError if malformed."""
     host, given = settings.host, settings.host != BY_NAME["host"].default
     facts = None if settings.system == AUTO else configured_system(settings.system, settings).facts
     if settings.nodes is not None:
@@ -78,7 +74,7 @@ def nodes_of(settings: Settings) -> tuple[str, ...]:
 
 
 def secret_for(system: System, settings: Settings) -> str:
-    """The API key, for a system that takes one; the default one is Confman's."""
+    """Return the API key, or "" if the system takes none. The default key is sent only to Confman."""
     is_for_it = system is CONFMAN or settings.api_key != BY_NAME["api-key"].default
     return settings.api_key if system.facts.takes_key and is_for_it else ""
 
@@ -104,7 +100,7 @@ async def _with_members(found: ClusterFound, settings: Settings) -> ClusterFound
 async def _identify(
     settings: Settings, nodes: tuple[str, ...], tls: SSLContext, known: System | None, *, demo: bool
 ) -> tuple[Found | None, Served]:
-    """The system, None if no node responds; and for etcd, its protocols."""
+    """Return the system (None if no node responds) and, for etcd, the protocols that it serves."""
     found, failure, served = None, None, Served()
     try:
         among = (known,) if known else SYSTEMS.values()
@@ -123,7 +119,7 @@ async def _identify(
 
 
 def _protocol(settings: Settings, system: System, served: Served) -> str:
-    """The protocol of polls, seeding and verification, and of workloads without a preference."""
+    """Choose the protocol for polls, seeding, verification, and workloads without a preference."""
     if settings.protocol != GRPC:
         return GRPC if HTTP in served.lacking else HTTP
     if system is not ETCD:
@@ -134,16 +130,10 @@ def _protocol(settings: Settings, system: System, served: Served) -> str:
 
 
 async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> ClusterFound:
-    """The nodes, and what they are.
+    """Identify the nodes of the settings, or the ``demo`` nodes (Confman unless another system is named).
 
-    Args:
-        settings: name them, and the system.
-        demo: the nodes of the demo cluster, which is Confman unless another system is named; empty: it is not used.
-
-    Raises:
-        UsageError: a node is malformed or does not resolve, a setting does not fit the system, or the nodes
-            belong to different clusters.
-        ClusterError: the nodes are none of the known systems.
+    Raises UsageError for a malformed or unresolvable node, a setting that does not fit the system, or nodes of
+    different clusters. Raises ClusterError if the system is unknown.
     """
     nodes = demo or nodes_of(settings)
     unresolved = []

@@ -1,4 +1,4 @@
-"""Describes this program's data on a cluster, in words."""
+"""Formats what `clean` found of this program's data on a cluster."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from confman_tui.workloads.data.removal import Survey
 
 
 def in_use(survey: Survey) -> list[str]:
-    """A line for each tier that another program uses, with its user and namespaces."""
+    """Return a line for each tier that another program uses, with its owner and namespaces."""
     lines = []
     for used in survey.used:
         count = len(used.namespaces)
@@ -18,7 +18,7 @@ def in_use(survey: Survey) -> list[str]:
 
 
 def nothing_to_remove(survey: Survey, tier: str | None) -> str:
-    """Why there is nothing to remove, with what was found. ``tier``: the only requested one; None: all."""
+    """Explain why there is nothing to remove. ``tier`` is the only one requested; None means all."""
     of = f" of tier {tier}" if tier is not None else ""
     if any(used.namespaces for used in survey.used):
         return f"nothing to remove: all that the cluster holds of confman-tui{of} is in use"

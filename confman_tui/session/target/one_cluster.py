@@ -13,10 +13,8 @@ AGREE_WITHIN_TIMEOUTS = 3
 
 
 async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
-    """Raise UsageError if the polls show different clusters, or no endpoint can take load.
-
-    Without a cluster identity (Confman), the only sign is that the nodes keep naming different leaders.
-    """
+    """Raise UsageError if the polls show different clusters, or no endpoint can take load. Without a cluster ID
+    (Confman), the only sign is that the nodes keep naming different leaders."""
     membership = monitor.membership
     for node in monitor.view.nodes:
         if node.detail == OTHER_CLUSTER:

@@ -34,10 +34,8 @@ def configured_system(name: str, settings: Settings) -> System:
 
 
 async def run_setup(client: ConfmanClient, nodes: Sequence[str], settings: Settings) -> dict[str, str]:
-    """Run `Plugin.setup` on the first node that can serve it, and return the options that it detected.
-
-    Commands that write wait up to ``--wait`` for such a node. Monitoring goes on without one.
-    """
+    """Run `Plugin.setup` on the first node that can serve it, and return the detected options. Commands that write wait
+    up to ``--wait`` for such a node; monitoring goes on without one."""
     system, writing = client.system, settings.command not in MONITORING
     if not isinstance(system, PluginSystem) or not system.plugin.supports("setup"):
         return {}

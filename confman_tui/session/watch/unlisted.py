@@ -1,4 +1,4 @@
-"""Asks the cluster about the members that have no endpoint, on a system whose metrics don't tell."""
+"""Requests the liveness of members without an endpoint, on systems whose metrics don't show it."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ EVERY_S = 5.0
 
 
 class UnlistedMembers:
-    """Sends nothing while all members are listed."""
+    """Checks whether members missing from ``--nodes`` are alive. Sends nothing while all are listed."""
 
     def __init__(self) -> None:
         self.requests = 0
 
     async def check(self, cluster: Connection) -> None:
-        """Ask once. After a failure the members just remain unobserved."""
+        """Request their liveness once. After a failure the members remain unobserved."""
         system, monitor = cluster.system, cluster.monitor
         view = monitor.view
         if not (view.membership.unlisted and view.leader and view.ready and isinstance(system, ReportsLiveness)):
@@ -33,7 +33,6 @@ class UnlistedMembers:
             monitor.health.tracker.take_live_peers(view.ready[0], live, view.at)
 
     async def follow(self, cluster: Connection) -> None:
-        """Ask regularly, until cancelled."""
         while True:
             await self.check(cluster)
             await asyncio.sleep(EVERY_S)

@@ -1,9 +1,6 @@
-"""``confman-tui watch --json``: what happens in a cluster as JSON, one object a line.
-
-Each has the time ``at`` and the name ``event``: ``watching`` first, ``ended`` last, in between the changes of the
-cluster (`FactKind`), ``election``, ``health``, alarms and ``notice``. An election comes again when more is
-known of it: the line with the same ``origin`` replaces the earlier one.
-"""
+"""``confman-tui watch --json``: one JSON object per line, with ``at`` and ``event``: ``watching``, then any `FactKind`,
+``election``, ``health``, alarm or ``notice``, then ``ended``. A later election line with the same ``origin`` replaces
+the earlier one."""
 
 from __future__ import annotations
 
@@ -28,7 +25,7 @@ from confman_tui.session.watch.watching import WatchSession
 
 
 def lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
-    """The objects for an event; none for one that is no news."""
+    """Yield the JSON objects for an event; none if it reports no change."""
     match event:
         case PhaseChanged(Phase.FINDING, at, nodes):
             yield _line(at, "watching", nodes=nodes.split(", "))
@@ -47,7 +44,7 @@ def lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
 
 
 def last_line(session: WatchSession) -> dict[str, Any]:
-    """The object that ends a watch."""
+    """Return the ``ended`` object, which sums up the watch."""
     watched, now = session.watched, session.clock()
     return _line(
         now,

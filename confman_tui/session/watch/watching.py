@@ -1,7 +1,4 @@
-"""``confman-tui watch``: a session that shows a cluster and sends it nothing but polls.
-
-Nothing is written, read or listed, so there is no data, no load and no probe, and no key is checked.
-"""
+"""``confman-tui watch``: read-only monitoring, which only polls: no data, load, probe or API key check."""
 
 from __future__ import annotations
 
@@ -32,16 +29,15 @@ LONGEST_ELECTION_S = 30.0
 
 
 def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> Session:
-    """The session for the command."""
+    """Return a `WatchSession` for a monitoring command, else a `Session`."""
     kind = WatchSession if settings.command in MONITORING else Session
     return kind(settings, emit, make_demo, interactive=interactive)
 
 
 class WatchSession(Session):
-    """Like every session, but `open` only finds the nodes, whether or not any of them leads."""
+    """A read-only session: `open` only finds the nodes, whether or not any of them leads."""
 
     def __init__(self, settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> None:
-        """See `Session`."""
         super().__init__(settings, emit, make_demo, interactive=interactive)
         self.watched = Watched()
         self._unlisted = UnlistedMembers()
@@ -49,7 +45,6 @@ class WatchSession(Session):
         self._endpoint: MetricsEndpoint | None = None
 
     def show(self, event: Event) -> None:
-        """Send an event to the front end, count and record it."""
         match event:
             case ClusterChanged(news) | FactObserved(news) | ElectionMeasured(news):
                 self.watched.take(news)
@@ -58,12 +53,8 @@ class WatchSession(Session):
         super().show(event)
 
     async def open(self, *, demo: bool = False) -> None:
-        """Find the nodes and begin to poll them.
-
-        Raises:
-            UsageError: an address, the output folder or ``--listen`` can't be used.
-            ClusterError: a node is something else, or its certificate is not accepted.
-        """
+        """Find the nodes and start polling. Raises UsageError for an unusable address, output folder or ``--listen``,
+        and ClusterError for a wrong system or an untrusted certificate."""
         if self.is_open:
             return
         self.begin_activity()
@@ -80,7 +71,7 @@ class WatchSession(Session):
         self.rest()
 
     def _start_engine(self) -> None:
-        """There is no load."""
+        """Do nothing: a watch generates no load."""
 
     @property
     def verdict(self) -> Verdict:
@@ -88,8 +79,8 @@ class WatchSession(Session):
         return in_order((*self._broken(), *self._health_reasons()))
 
     def _health_reasons(self) -> Iterator[ExitReason]:
-        """An alarm that blocked writes fails the watch, as do members that contradict each other. Whatever else made
-        the cluster unhealthy is a warning, except for the steps of an election that has ended."""
+        """Yield failures for write-blocking alarms and contradicting members, and warnings for other health problems,
+        except for the steps of an election that has ended."""
         for seen in self.watched.health.seen:
             finding, word = seen.finding, seen.finding.kind.replace("_", " ")
             brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
@@ -117,16 +108,15 @@ class WatchSession(Session):
                 yield ExitReason(EXIT_THRESHOLD, failure_words(result), THRESHOLD_FAILED)
 
     def asked(self) -> int:
-        """Requests sent so far, to all nodes together: polls of their health, and readings of their metrics."""
+        """Return the number of requests sent to all nodes so far: polls, scrapes and liveness checks."""
         use = self.cluster.monitor.watch_use()
         return use.polls + use.scrapes + self._unlisted.requests
 
     def headline(self) -> str:
-        """What was seen, and what it cost the cluster, in one line."""
+        """Summarize in one line what was seen and how many requests that took."""
         return f"{watch_headline(self.watched, self.clock())}; {self.asked():,} requests sent; {self.verdict}"
 
     async def close(self, *, within_s: float = CLEAN_WITHIN_S) -> None:
-        """End the polls, the endpoint and the recording."""
         if self._following is not None:
             self._following.cancel()
         if self._endpoint is not None:

@@ -1,7 +1,6 @@
-"""All settings: `Settings` holds their values, and each field says how it is set. One module for each heading of
-``--help``.
+"""Defines all settings as fields of `Settings`, in one module for each heading of ``--help``.
 
-Flags, environment variables, keys of the settings file, ``--help`` and ``--print-config`` are all made from them.
+Flags, environment variables, file keys, ``--help`` and ``--print-config`` are all derived from these fields.
 """
 
 from __future__ import annotations
@@ -49,32 +48,28 @@ class Settings(
     command: str
     """``bench`` (no subcommand), or one of `confman_tui.settings.setting.SUBCOMMANDS`."""
     words: tuple[str, ...] = ()
-    """The words after the command on the command line."""
+    """The command's positional arguments."""
 
     @property
     def own_scenarios(self) -> tuple[Scenario, ...]:
-        """The scenarios of ``--workload`` and ``--locustfile``."""
         return tuple(filter(None, (self.workload_scenario, *self.locustfile_scenarios)))
 
     def scenario(self, name: str) -> Scenario:
-        """The workload file, locustfile, preset or built-in scenario of this name; raises KeyError. A payload other
-        than the default replaces its value sizes."""
+        """Look up a custom or built-in scenario, or raise KeyError. A non-default payload replaces its value sizes."""
         found = next((one for one in self.own_scenarios if one.name == name), None) or scenarios.by_name(name)
         return found.without_value_sizes() if self.payload_steps or self.payload_bytes != KB else found
 
     @property
     def drill_scenario(self) -> Scenario:
-        """The load of a drill."""
         return self.scenario(self.own_scenarios[0].name if self.own_scenarios else scenarios.DRILL_LOAD)
 
     def hide(self, text: str) -> str:
-        """A text in which the API key and the password are replaced."""
         for secret in (self.api_key, self.password):
             text = text.replace(secret, "(hidden)") if secret else text
         return text
 
     def public(self) -> dict[str, Any]:
-        """The settings as plain JSON values, without secrets."""
+        """Return the settings as plain JSON values, without secrets."""
         document: dict[str, Any] = {}
         for item in fields(self):
             if item.name in ("api_key", "worker_token", "password", "workload_scenario", "locustfile_scenarios"):

@@ -1,4 +1,4 @@
-"""What is checked of a run: its writes, its reads, its thresholds."""
+"""Settings for checking a run's writes, reads and thresholds."""
 # ruff: noqa: RUF009 (the calls make dataclass fields, not defaults)
 
 from __future__ import annotations
@@ -15,8 +15,6 @@ _option = partial(setting, "checks")
 
 @dataclass(frozen=True, kw_only=True)
 class CheckOptions:
-    """Fields of `confman_tui.settings.options.Settings`."""
-
     thresholds: tuple[str, ...] = _option(
         "--threshold EXPR",
         WATCHES,
@@ -47,7 +45,7 @@ class CheckOptions:
         values.seconds(0.0, 3600.0, "0 to 1 h", zero=True),
         "0s",
     )
-    """How long the program's end may wait for this, in seconds; 0: not at all."""
+    """The longest that this check may delay the program's exit; 0: not at all."""
     check_reads: str | None = _option(
         "--check-reads [off|on|strict]",
         MAKES_LOAD,
@@ -56,7 +54,6 @@ class CheckOptions:
         values.choice(("off", "on", "strict")),
         bare="on",
     )
-    """None: on in drills, off elsewhere."""
     register_reads: float = _option(
         "--register-reads N",
         MAKES_LOAD,

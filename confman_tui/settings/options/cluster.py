@@ -1,4 +1,4 @@
-"""The cluster: its addresses and credentials, and how it is watched."""
+"""Settings for the cluster's addresses, credentials and health polling."""
 # ruff: noqa: RUF009 (the calls make dataclass fields, not defaults)
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from confman_tui.systems import SYSTEMS, registry
 from confman_tui.systems.interface import GRPC, HTTP
 
 AUTO = "auto"
-"""In place of a system: the nodes are asked."""
+"""The value of ``--system`` and ``--protocol`` that requests detection."""
 
 _poll = values.seconds(0.02, 10.0, "20 ms to 10 s", bare="ms")
 
@@ -37,10 +37,8 @@ def _system_option(text: str) -> tuple[str, str]:
 
 @dataclass(frozen=True, kw_only=True)
 class ClusterOptions:
-    """Fields of `confman_tui.settings.options.Settings`."""
-
     host: str = _option("--host URL", NEEDS_CLUSTER, "first endpoint to contact", values.urls, "http://127.0.0.1:6100")
-    """The entry as it was written; `confman_tui.clients.addresses` makes addresses of it."""
+    """The first endpoint, not yet normalised (`confman_tui.clients.addresses`)."""
     nodes: str | None = _option(
         "--nodes URL,URL,URL",
         NEEDS_CLUSTER | {WORKER},
@@ -49,7 +47,7 @@ class ClusterOptions:
         alias="--endpoints",
         listed=True,
     )
-    """The nodes as they were written, separated by commas; None: the default ones on the entry's host."""
+    """The comma-separated endpoints, not yet normalised; None: the default ports on the host of ``host``."""
     discover: bool = _option(
         "--discover",
         NEEDS_CLUSTER,
@@ -93,7 +91,6 @@ class ClusterOptions:
         "etcd user name; the password comes from CONFMAN_BENCH_PASSWORD or the settings file",
         values.text,
     )
-    """None: no user."""
     password: str | None = _option(
         "--password PASSWORD",
         NEEDS_CLUSTER | {WORKER},
@@ -104,7 +101,6 @@ class ClusterOptions:
         in_file=True,
         repr=False,
     )
-    """None: not set."""
     cert_file: Path | None = _option(
         "--cert FILE",
         NEEDS_CLUSTER | {WORKER},
@@ -124,7 +120,6 @@ class ClusterOptions:
         "stale (Consul)",
         values.choice(tuple(dict.fromkeys(kind for one in SYSTEMS.values() for kind in one.facts.consistencies))),
     )
-    """None: the system's default."""
     ca_file: Path | None = _option(
         "--ca-file FILE",
         NEEDS_CLUSTER | {WORKER},
@@ -172,7 +167,6 @@ class ClusterOptions:
         + "); seeding and cleanup wait up to a minute",
         values.seconds(0.1, 120.0, "0.1 s to 120 s"),
     )
-    """None: the system's own."""
     poll_s: float = _option("--poll TIME", WATCHES, "health polling interval, 20 ms to 10 s", _poll, "250ms")
     poll_alert_s: float = _option(
         "--poll-alert TIME",
@@ -192,8 +186,7 @@ class ClusterOptions:
         values.probe(0.01, 10.0, "auto, off (or 0), or 10 ms to 10 s"),
         "auto",
     )
-    """A probe write is sent when no write was started for this long; 0: never; None: `confman_tui.cluster.watch_mode`
-    decides."""
+    """0: no probe writes; None: automatic."""
     no_metrics: bool = _option(
         "--no-metrics",
         POLLS,

@@ -1,4 +1,4 @@
-"""The data in the cluster: what is seeded, read, written and left."""
+"""Settings for the data that is seeded, read, written and left in the cluster."""
 
 from __future__ import annotations
 
@@ -15,8 +15,6 @@ _option = partial(setting, "data")
 
 @dataclass(frozen=True, kw_only=True)
 class DataOptions:
-    """Fields of `confman_tui.settings.options.Settings`."""
-
     tier: str = _option(
         "--tier TIER",
         MAKES_LOAD | {CLEAN},
@@ -41,7 +39,7 @@ class DataOptions:
         "1KB",
         listed=True,
     )
-    """In a series the first step's."""
+    """In a series, the first step's size."""
     payload_steps: tuple[int, ...]
     """Bytes of a value at each step of a series, ascending, at least two; empty: no such series."""
     payload_kind: str = _option(

@@ -1,4 +1,4 @@
-"""The demo cluster."""
+"""Settings of the demo cluster."""
 # ruff: noqa: RUF009 (the calls make dataclass fields, not defaults)
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ _option = partial(setting, "demo cluster")
 
 
 def timing_text(election_timeout_ms: Sequence[int] | None, heartbeat_ms: int | None, rtt_ms: int | None = 0) -> str:
-    """``election timeout 1000–2000 ms, heartbeat 100 ms, RTT 50 ms``, without what is unknown or zero."""
+    """Format timings as ``election timeout 1000–2000 ms, heartbeat 100 ms, RTT 50 ms``, omitting unset ones."""
     times = {
         "election timeout": "–".join(map(str, election_timeout_ms or ())),
         "heartbeat": heartbeat_ms,
@@ -31,8 +31,6 @@ def _whole_ms(*, zero: bool) -> Callable[[str], int]:
 
 @dataclass(frozen=True, kw_only=True)
 class DemoOptions:
-    """Fields of `confman_tui.settings.options.Settings`."""
-
     demo: bool = _option(
         "--demo",
         POLLS,
@@ -96,5 +94,4 @@ class DemoOptions:
 
     @property
     def demo_timing(self) -> str:
-        """The demo cluster's election timeout, heartbeat and round-trip time, for display."""
         return timing_text(self.demo_election_timeout_ms, self.demo_heartbeat_ms, self.demo_rtt_ms)

@@ -1,4 +1,4 @@
-"""Faults: on which cluster, in runs and in drills."""
+"""Settings for injecting faults in runs and drills."""
 
 from __future__ import annotations
 
@@ -19,8 +19,6 @@ def _command(fault: str, help: str) -> Any:
 
 @dataclass(frozen=True, kw_only=True)
 class FaultOptions:
-    """Fields of `confman_tui.settings.options.Settings`."""
-
     allow_faults: bool = _option(
         "--allow-faults", BENCH_OR_DRILL, "allow signals that kill, stop and pause your own cluster's nodes on loopback"
     )
@@ -63,7 +61,7 @@ class FaultOptions:
         fault_schedule.from_setting,
         flag_only=True,
     )
-    """As `confman_tui.settings.fault_schedule.written` writes it; None: nothing."""
+    """The schedule's normalised text; None: no faults."""
     seed: int | None = _option(
         "--seed N",
         BENCH_ONLY,
@@ -91,4 +89,3 @@ class FaultOptions:
         "exit with 4 if write downtime exceeds this in any round",
         values.seconds(0.0, 3600.0, "more than 0 and at most 1 h"),
     )
-    """None: no limit."""

@@ -1,4 +1,4 @@
-"""What concerns the program itself, and the table of keys."""
+"""General settings: confirmation, the settings file, contexts and key bindings."""
 
 from __future__ import annotations
 
@@ -15,8 +15,6 @@ _option = partial(setting, "general")
 
 @dataclass(frozen=True, kw_only=True)
 class GeneralOptions:
-    """Fields of `confman_tui.settings.options.Settings`."""
-
     yes: bool = _option(
         "--yes",
         MAKES_LOAD | {CLEAN, RUNS},

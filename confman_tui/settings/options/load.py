@@ -1,4 +1,4 @@
-"""What runs: scenarios, users, rate, lengths, and series of them."""
+"""Settings of the load: scenarios, users, rate, duration and series."""
 
 from __future__ import annotations
 
@@ -19,8 +19,6 @@ _option = partial(setting, "runs")
 
 @dataclass(frozen=True, kw_only=True)
 class RunOptions:
-    """Fields of `confman_tui.settings.options.Settings`."""
-
     scenario_names: tuple[str, ...] = _option(
         "--scenario NAME",
         BENCH_OR_DRILL | {CAPACITY, RUNS},
@@ -30,8 +28,7 @@ class RunOptions:
         many=True,
         listed=True,
     )
-    """Names of the scenarios to run headless, in order, each once, never empty. For ``runs``: only runs of these are
-    listed, if any are named."""
+    """Unique, in order, and never empty, except for the ``runs`` command, where they are a filter."""
     workload: str | None = _option(
         "--workload FILE",
         BENCH_OR_DRILL | {CAPACITY},
@@ -40,7 +37,6 @@ class RunOptions:
         values.text,
     )
     workload_scenario: Scenario | None
-    """What ``workload`` describes."""
     locustfiles: tuple[str, ...] = _option(
         "--locustfile FILE",
         BENCH_OR_DRILL,
@@ -71,7 +67,6 @@ class RunOptions:
         values.rates,
         listed=True,
     )
-    """Requests per second of an open loop. None: closed loop."""
     rate_steps: tuple[int, ...]
     """The rate of each step of a series, ascending, at least two; empty: no such series."""
     max_rate: float | None = _option(

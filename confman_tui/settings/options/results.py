@@ -1,4 +1,4 @@
-"""Results: where they are kept, and what is made of them."""
+"""Settings for saving, listing, comparing and reporting results."""
 # ruff: noqa: RUF009 (the calls make dataclass fields, not defaults)
 
 from __future__ import annotations
@@ -31,8 +31,6 @@ _option = partial(setting, "results")
 
 @dataclass(frozen=True, kw_only=True)
 class ResultOptions:
-    """Fields of `confman_tui.settings.options.Settings`."""
-
     output_dir: Path = _option(
         "--output-dir DIR",
         WATCHES | READS_RUNS,
@@ -43,7 +41,6 @@ class ResultOptions:
     label: str | None = _option(
         "--label TEXT", WATCHES | {RUNS}, "label for these runs in the run history", values.label
     )
-    """None: not named."""
     since: float | None = _option(
         "--since TIME",
         frozenset({RUNS}),
@@ -68,7 +65,6 @@ class ResultOptions:
         values.choice((*REPORT_FORMATS, *EXPORT_FORMATS)),
         flag_only=True,
     )
-    """None: the command's default."""
     output: Path | None = _option(
         "--output FILE",
         frozenset({REPORT, EXPORT}),
@@ -97,7 +93,6 @@ class ResultOptions:
         values.choice(("worse",)),
         flag_only=True,
     )
-    """``worse`` or None."""
     markdown: bool = _option("--markdown", frozenset({COMPARE}), "print the comparison as Markdown", flag_only=True)
     full_history: bool = _option(
         "--full-history",

@@ -1,4 +1,4 @@
-"""The screen."""
+"""Settings of the TUI."""
 
 from __future__ import annotations
 
@@ -14,8 +14,6 @@ _option = partial(setting, "TUI")
 
 @dataclass(frozen=True, kw_only=True)
 class ScreenOptions:
-    """Fields of `confman_tui.settings.options.Settings`."""
-
     headless: bool = _option("--headless", BENCH_ONLY | {WATCH}, "no TUI: progress on stderr, summary on stdout")
     theme: str | None = _option(
         "--theme NAME",
@@ -32,4 +30,3 @@ class ScreenOptions:
         "120x40",
         flag_only=True,
     )
-    """Columns and rows."""

@@ -1,4 +1,4 @@
-"""The commands ``watch`` and ``status``: for how long and how closely they look, and who else may read it."""
+"""Settings of the monitoring commands ``watch`` and ``status``."""
 
 from __future__ import annotations
 
@@ -13,8 +13,6 @@ _option = partial(setting, "watching")
 
 @dataclass(frozen=True, kw_only=True)
 class WatchOptions:
-    """Fields of `confman_tui.settings.options.Settings`."""
-
     watch_s: float | None = _option(
         "--for TIME",
         frozenset({WATCH}),
@@ -22,14 +20,12 @@ class WatchOptions:
         values.seconds(0.0, 366 * 86_400.0, "more than 0 and at most a year"),
         flag_only=True,
     )
-    """None: until the user ends it."""
     listen: tuple[str, int] | None = _option(
         "--listen HOST:PORT",
         frozenset({WATCH}),
         "serve health and election metrics for Prometheus at this address, such as 127.0.0.1:9464",
         values.address(0),
     )
-    """None: not served."""
     compare_data: bool = _option(
         "--compare-data",
         frozenset({STATUS}),

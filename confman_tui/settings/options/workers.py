@@ -1,4 +1,4 @@
-"""Processes that make the load, here and on other machines."""
+"""Settings of the local and remote worker processes that generate load."""
 
 from __future__ import annotations
 
@@ -15,8 +15,6 @@ _option = partial(setting, "workers")
 
 @dataclass(frozen=True, kw_only=True)
 class WorkerOptions:
-    """Fields of `confman_tui.settings.options.Settings`."""
-
     workers: int = _option(
         "--workers N",
         MAKES_LOAD,

@@ -15,11 +15,10 @@ MAX_PAYLOAD = 50 * MB
 """The largest value that Confman takes."""
 MAX_USERS = 100_000
 MIN_RATE, MAX_RATE = 0.5, 100_000.0
-"""Least and most requests per second of an open loop."""
+"""Requests per second of an open loop."""
 MAX_ENTRIES = 100_000
-"""The most entries that a sweep seeds."""
+"""The most keys that a sweep seeds."""
 MOST_STEPS = 32
-"""Most values of one series."""
 
 # Left uncompiled: each is compiled when the first value of its kind is parsed.
 _PLAIN = r"(?ai)[+-]?(?:\d{1,18}(?:\.\d{1,9})?|\.\d{1,9})(?:e\+?\d{1,2})?"
@@ -35,14 +34,9 @@ _PER_SECOND = ("", "/s", "/ s", "/sec", "/second", "per second", "rps", "req/s",
 
 
 def number(text: str, *, whole: bool = False) -> Decimal | None:
-    """A number as people write it: ``1024``, ``1_024``, ``1 024``, ``1,024.5``, ``0,5``, ``1e3``; None if it is none.
+    """Parse ``1024``, ``1_024``, ``1 024``, ``1,024.5``, ``0,5`` or ``1e3``; None if the text is no number.
 
-    Args:
-        text: As `tidy` returns it, without a unit.
-        whole: Only whole numbers are possible, so that the comma of ``1,024`` marks thousands.
-
-    Raises:
-        ValueError: it can be meant in two ways. The text names both.
+    With ``whole``, the comma of ``1,024`` marks thousands. Raise ValueError if the text is ambiguous.
     """
     if re.fullmatch(_PLAIN, text):
         if whole and re.fullmatch(r"(?a)[+-]?[1-9]\d{0,2}\.\d{3}", text):
@@ -64,7 +58,7 @@ def number(text: str, *, whole: bool = False) -> Decimal | None:
 
 
 def with_unit(text: str) -> tuple[str, str]:
-    """A number and its unit in small letters, which may be empty; two empty texts if it does not begin with a digit."""
+    """Split a text into its number and its lower-case unit; two empty texts if it starts with no number."""
     match = re.fullmatch(_WITH_UNIT, text)
     return (match[1], match[2].strip().lower()) if match else ("", "")
 
@@ -74,7 +68,7 @@ def _short(text: str) -> str:
 
 
 def integer(low: int, high: int) -> Callable[[str], int]:
-    """A whole number from ``low`` to ``high``."""
+    """Return a parser for whole numbers from ``low`` to ``high``."""
 
     def parse(text: str) -> int:
         value = number(tidy(text), whole=True)
@@ -88,7 +82,7 @@ def integer(low: int, high: int) -> Callable[[str], int]:
 
 
 def per_second(low: float, high: float, example: str) -> Callable[[str], float]:
-    """A rate per second: ``500``, ``0.5``, ``500/s``."""
+    """Return a parser for rates such as ``500``, ``0.5`` or ``500/s``."""
 
     def parse(text: str) -> float:
         amount, unit = with_unit(tidy(text))
@@ -103,11 +97,10 @@ def per_second(low: float, high: float, example: str) -> Callable[[str], float]:
 
 
 rate = per_second(MIN_RATE, MAX_RATE, "500")
-"""Requests per second of an open loop."""
 
 
 def payload(text: str) -> int:
-    """Bytes of a value: ``512``, ``1KB``, ``1.5MB``; a KB has 1,024 bytes."""
+    """Parse a value size such as ``512``, ``1KB`` or ``1.5MB`` into bytes; a KB has 1,024."""
     allowed = "a size from 1 byte to 50 MB (Confman's limit), such as 512, 1KB or 2MB"
     amount, unit = with_unit(tidy(text))
     factor = _SIZE_UNITS.get(unit, 0)
@@ -120,7 +113,7 @@ def payload(text: str) -> int:
 
 
 def size_words(size: float) -> str:
-    """Bytes in the units that `payload` takes: ``512 B``, ``1 KB``, ``1.5 MB``."""
+    """Format bytes as ``512 B``, ``1 KB`` or ``1.5 MB``."""
     for name, factor in (("GB", 1024 * MB), ("MB", MB), ("KB", KB)):
         if size >= factor:
             return f"{size / factor:.1f}".removesuffix(".0") + f" {name}"
@@ -128,16 +121,7 @@ def size_words(size: float) -> str:
 
 
 def several(text: str, parse: Callable[[str], object], example: str) -> tuple[str, ...]:
-    """The texts of a list's values, between commas or semicolons. One value is a list, too.
-
-    Args:
-        text: The list.
-        parse: Of each value; tells whether the text can be a single one.
-        example: An example of a list, for the error.
-
-    Raises:
-        ValueError: it can be one number as well as several. The text names both.
-    """
+    """Split a list at commas or semicolons. Raise ValueError if ``parse`` could also read it as one number."""
     typed = tidy(text)
     if ";" in typed:
         return tuple(part.strip() for part in typed.split(";"))
@@ -168,12 +152,7 @@ def _takes(parse: Callable[[str], object], text: str) -> bool:
 
 
 def ascending(parse: Callable[[str], int], example: str) -> Callable[[str], tuple[int, ...]]:
-    """One value, or several with commas in ascending order: the steps of a series.
-
-    Args:
-        parse: Of each value.
-        example: An example of a list, for the error.
-    """
+    """Return a parser for one value, or for the ascending, comma-separated steps of a series."""
 
     def parse_all(text: str) -> tuple[int, ...]:
         found = tuple(parse(part) for part in several(text, parse, example))
@@ -186,8 +165,7 @@ def ascending(parse: Callable[[str], int], example: str) -> Callable[[str], tupl
 
 
 def rates(text: str) -> tuple[float, ...]:
-    """One rate, or the whole rates of a series. A single comma is a decimal one (``2,5``), unless it separates two
-    plausible steps (``50,100``)."""
+    """Parse one rate or a series. A single comma is decimal (``2,5``) unless the steps are plausible (``50,100``)."""
     typed = tidy(text)
     if pair := re.fullmatch(r"(?a)([1-9]\d{0,5}),([1-9]\d{2,5}|[1-9]0)", typed):
         if not int(pair[1]) < int(pair[2]) <= 10 * int(pair[1]) and len(pair[2]) <= 3:

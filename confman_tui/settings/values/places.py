@@ -1,4 +1,4 @@
-"""Files, folders, ports and addresses, and pairs of numbers."""
+"""Parsers of paths, ports and addresses, and of number pairs (terminal size, election timeout)."""
 
 from __future__ import annotations
 
@@ -18,10 +18,7 @@ _STRAY_ENDS = re.compile(rf"\A[\s{_INVISIBLE}]+|[\s{_INVISIBLE}]+\Z")
 
 
 def folder(value: str) -> Path:
-    """A folder's path; ``~`` is the home folder. Whether it is writable is checked when it is used.
-
-    Whitespace, invisible characters and quotes around it are dropped, unless something has exactly that name.
-    """
+    """Parse a folder's path, expanding ``~``. Stray blanks and quotes are dropped unless that exact path exists."""
     try:
         if value and os.path.lexists(exact := Path(value).expanduser()):
             return exact
@@ -39,7 +36,7 @@ def folder(value: str) -> Path:
 
 
 def file(value: str) -> Path:
-    """A file's path; ``~`` is the home folder. Whether it is readable is checked when it is used."""
+    """Parse a file's path as `folder` does, without checking that it is readable."""
     try:
         return folder(value)
     except ValueError as error:
@@ -47,19 +44,17 @@ def file(value: str) -> Path:
 
 
 def urls(value: str) -> str:
-    """Addresses between commas, without blanks and quotes; `confman_tui.clients.addresses` reads them."""
+    """Strip blanks and quotes from comma-separated addresses, which `confman_tui.clients.addresses` parses."""
     return text(",".join(tidy(part) for part in tidy(value).split(",")))
 
 
 def with_scheme(addresses: str, *, tls: bool) -> str:
-    """Comma-separated addresses, with a scheme in front of each ``HOST:PORT``."""
     scheme = "https://" if tls else "http://"
     parts = map(tidy, addresses.split(","))
     return ",".join(scheme + part if re.fullmatch(r"[^/]+:[0-9]+/?", part) else part for part in parts)
 
 
 def server_name(value: str) -> str:
-    """A host name or IP address, as a certificate lists it."""
     name = tidy(value)
     if not re.fullmatch(r"(?ai)(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*|[0-9a-f]{0,4}(:[0-9a-f]{0,4}){2,7}", name):
         raise ValueError(f"{shown(value)} must be a host name without scheme or port, such as server.dc1.consul")
@@ -67,7 +62,6 @@ def server_name(value: str) -> str:
 
 
 def terminal_size(value: str) -> tuple[int, int]:
-    """Columns and rows of a terminal, such as ``120x40``."""
     found = re.fullmatch(r"(?a)([0-9]{1,4}) ?[x×*] ?([0-9]{1,4})", tidy(value).lower())
     if found is None or not (60 <= int(found[1]) <= 250 and 20 <= int(found[2]) <= 100):
         raise ValueError(f"{shown(value)} must be columns and rows from 60x20 to 250x100, such as 120x40")
@@ -75,7 +69,7 @@ def terminal_size(value: str) -> tuple[int, int]:
 
 
 def ports(value: str) -> tuple[int, ...]:
-    """``auto`` (an empty tuple: free ports are chosen) or one to nine different ports, such as 6100,6200,6300."""
+    """Parse one to nine different ports, or ``auto`` (an empty tuple: free ports are chosen)."""
     if tidy(value).lower() == "auto":
         return ()
     port, example = integer(1, 65_535), "6100,6200,6300"
@@ -92,7 +86,7 @@ def ports(value: str) -> tuple[int, ...]:
 
 
 def address(lowest_port: int) -> Callable[[str], tuple[str, int]]:
-    """``HOST:PORT`` or ``[IPV6]:PORT``: a name or an address, and a port from ``lowest_port`` to 65535."""
+    """Return a parser for ``HOST:PORT`` or ``[IPV6]:PORT``."""
     zero = ", or 0 for a free one" if lowest_port == 0 else ""
     allowed = f"HOST:PORT, such as 10.0.0.1:5557, with a port from 1 to 65535{zero}"
 
@@ -109,12 +103,11 @@ def address(lowest_port: int) -> Callable[[str], tuple[str, int]]:
 
 
 def host_port(host: str, port: int) -> str:
-    """The text that `address` reads: an IPv6 address gets brackets."""
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
 
 def election_timeout(value: str) -> tuple[int, int]:
-    """Least and most milliseconds of a random election timeout, as ``150-300``; a single time means up to twice it."""
+    """Parse a range of milliseconds such as ``150-300``; a single time means up to twice that time."""
     low, dash, high = tidy(value).partition("-")
     least, most = 0.05, 60.0
     time = seconds(least, most, "", bare="ms")

@@ -1,4 +1,4 @@
-"""Times: lengths with a unit, and moments."""
+"""Parsers of durations and points in time."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _UNITS = {
 
 
 def _length(text: str, bare: str = "") -> Decimal | None:
-    """Seconds of ``30s``, ``1.5 min`` or ``1m30s``; None for what is no time. ``bare``: the unit of a number alone."""
+    """Parse ``30s``, ``1.5 min`` or ``1m30s`` into seconds, or None. ``bare`` is the unit of a number alone."""
     found = re.findall(r"(?a)[^a-z]+(?:e\+?\d{1,2})?[a-z]*", text.lower())
     parts = [with_unit(part.strip()) for part in found if "".join(found) == text.lower()]
     if len(parts) == 1 and not parts[0][1]:
@@ -41,14 +41,10 @@ def _length(text: str, bare: str = "") -> Decimal | None:
 def seconds(
     low: float, high: float, allowed: str, *, bare: Literal["s", "ms"] = "s", zero: bool = False
 ) -> Callable[[str], float]:
-    """A time as seconds: ``30``, ``30s``, ``2m``, ``1h``, ``500ms``, ``1m30s``.
+    """Return a parser of durations such as ``30``, ``500ms`` or ``1m30s`` into seconds from ``low`` to ``high``.
 
-    Args:
-        low: The least number of seconds allowed; 0 means anything above 0.
-        high: The most seconds allowed.
-        allowed: The range in words, for the error.
-        bare: The unit of a number without one.
-        zero: Whether 0 is allowed, too (for "off").
+    ``allowed`` describes the range in errors, ``bare`` is the unit of a number alone, and 0 is valid only with
+    ``zero``.
     """
 
     def parse(text: str) -> float:
@@ -67,7 +63,7 @@ def seconds(
 
 
 def probe(low: float, high: float, allowed: str) -> Callable[[str], float | None]:
-    """``auto`` (None), ``off`` (0), or a time as `seconds` takes it, in ms where it has no unit."""
+    """Return the parser of ``--probe``: ``auto`` (None), ``off`` (0), or a duration, by default in ms."""
     parse_time = seconds(low, high, allowed, bare="ms", zero=True)
 
     def parse(text: str) -> float | None:
@@ -80,7 +76,7 @@ def probe(low: float, high: float, allowed: str) -> Callable[[str], float | None
 
 
 def whole_seconds(high: float, allowed: str) -> Callable[[str], float]:
-    """A time in whole seconds, 0 included, in the form of `seconds`: a warm-up ends at a full second."""
+    """Return a parser for durations in whole seconds, 0 included: a warm-up ends at a full second."""
     parse_time = seconds(0.0, high, allowed, zero=True)
 
     def parse(text: str) -> float:
@@ -93,8 +89,7 @@ def whole_seconds(high: float, allowed: str) -> Callable[[str], float]:
 
 
 def since(value: str) -> float:
-    """A moment as seconds since the epoch. It is written as a time ago (``90m``, ``2h``, ``7d``, ``4w``), a day, or a
-    day with a time, in local time unless a zone is named."""
+    """Parse a time ago (``2h``, ``7d``) or an ISO date or time (local by default) into seconds since the epoch."""
     written = tidy(value)
     try:
         if (ago := _length(written)) is not None and ago >= 0:

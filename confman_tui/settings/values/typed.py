@@ -1,4 +1,4 @@
-"""Text as people type and paste it, and how errors repeat it."""
+"""Normalises typed and pasted text, and quotes it in error messages."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ _ALIKE = {
 
 
 def plain(text: str) -> str:
-    """The text with plain blanks, minus signs and quotes, letters of usual width, and nothing invisible."""
+    """Replace Unicode blanks, dashes, quotes and full-width letters with ASCII, and drop invisible characters."""
     return "".join(" " if letter.isspace() else letter for letter in text.translate(_ALIKE))
 
 
 def tidy(text: str) -> str:
-    """The text as `plain` makes it, with single blanks and without quotes around it. Not for free text."""
+    """Replace look-alike characters, collapse blanks and strip surrounding quotes. Not for free text."""
     text = re.sub(rf"(?a)(?<=\d)[{THIN_BLANKS}](?=\d{{3}}(?!\d))", "_", text)
     text = " ".join(plain(text).split())
     quoted = re.fullmatch(r"""(["'])(.*)\1""", text)
@@ -37,19 +37,18 @@ def tidy(text: str) -> str:
 
 
 def shown(text: str) -> str:
-    """The text for use in an error: quoted, cut when long, and with what can't be printed as an escape sequence."""
+    """Quote text for an error message, shortened and with unprintable characters escaped."""
     if len(text) > _LONGEST_SHOWN:
         text = text[: _LONGEST_SHOWN - 1] + "…"
     return f"'{''.join(c if c.isprintable() else c.encode('unicode_escape').decode() for c in text)}'"
 
 
 def named(character: str) -> str:
-    """A character by its code point and name: ``U+200D ZERO WIDTH JOINER``."""
     return f"U+{ord(character):04X} {unicodedata.name(character, 'control character')}"
 
 
 def closest(word: str, known: Iterable[str]) -> str | None:
-    """The known word that a shortened or misspelt one stands for, for a hint."""
+    """Return the known word closest to a shortened or misspelt one, or None."""
     from difflib import get_close_matches  # imported here, since only wrong input needs it
 
     names = {_bare(name): name for name in known}

@@ -1,4 +1,4 @@
-"""Words and texts: switches, choices, names, labels, keys."""
+"""Parsers of text settings: switches, choices, names, labels, secrets and key bindings."""
 
 from __future__ import annotations
 
@@ -18,7 +18,6 @@ _LONGEST_LABEL = 100
 
 
 def boolean(text: str) -> bool:
-    """1, true, yes, on or 0, false, no, off."""
     word = tidy(text).lower()
     if word in TRUE:
         return True
@@ -28,7 +27,7 @@ def boolean(text: str) -> bool:
 
 
 def choice(known: Sequence[str]) -> Callable[[str], str]:
-    """One of the known words, in letters of any case. Where ``on`` or ``off`` is known, so is what `boolean` takes."""
+    """Return a case-insensitive parser for the ``known`` words; ``on`` and ``off`` accept any boolean spelling."""
     words = {word.casefold(): word for word in known}
     words |= {one: "on" for one in TRUE if "on" in known} | {one: "off" for one in FALSE if "off" in known}
 
@@ -44,7 +43,7 @@ def choice(known: Sequence[str]) -> Callable[[str], str]:
 
 
 def text(value: str) -> str:
-    """Any text that is not empty and holds no control character. Blanks of any kind become plain ones."""
+    """Parse non-empty printable text, turning Unicode blanks into spaces."""
     plain = "".join(" " if character.isspace() and character > " " else character for character in value).strip()
     if not plain:
         raise ValueError("is empty")
@@ -54,7 +53,6 @@ def text(value: str) -> str:
 
 
 def label(value: str) -> str:
-    """A run's label: a text of at most 100 characters."""
     found = text(value)
     if len(found) > _LONGEST_LABEL:
         raise ValueError(f"{shown(value)} is longer than {_LONGEST_LABEL} characters")
@@ -62,7 +60,7 @@ def label(value: str) -> str:
 
 
 def namespace(text: str) -> str:
-    """A namespace, or a key prefix up to a slash, such as ``/registry``. Returned without that last slash."""
+    """Parse a namespace or a key prefix such as ``/registry``, dropping a trailing slash."""
     name = tidy(text)
     if not re.fullmatch(r"(?a)/|/?\w[\w./:@=+-]{0,252}", name):
         raise ValueError(
@@ -72,7 +70,7 @@ def namespace(text: str) -> str:
 
 
 def threshold(text: str) -> str:
-    """A threshold, in plain blanks and signs; `confman_tui.results.thresholds.grammar` parses it."""
+    """Normalise a threshold's text, which `confman_tui.results.thresholds.grammar` parses."""
     found = tidy(text)
     if not found:
         raise ValueError("a threshold is empty; one looks like write.p(99)<50ms")
@@ -82,7 +80,7 @@ def threshold(text: str) -> str:
 
 
 def api_key(value: str) -> str:
-    """A key that can be sent in an HTTP header. The errors never repeat it."""
+    """Parse an API key, which must fit an HTTP header. Errors never repeat it."""
     key = value.strip()  # a file of variables with Windows' line ends leaves one of their two characters here
     if not key:
         raise ValueError("is empty")
@@ -92,7 +90,7 @@ def api_key(value: str) -> str:
 
 
 def password(value: str) -> str:
-    """A password: any text of one line. The errors never repeat it."""
+    """Parse a password of one line. Errors never repeat it."""
     found = value.rstrip("\r\n")
     if not found:
         raise ValueError("is empty")
@@ -107,14 +105,12 @@ class Verify:
 
     mode: Literal["all", "sample", "off"]
     sample: int = 0
-    """How many, when ``mode`` is ``sample``."""
 
     def __str__(self) -> str:
         return f"sample:{self.sample}" if self.mode == "sample" else self.mode
 
 
 def verify(value: str) -> Verify:
-    """``all``, ``off`` or ``sample:N``."""
     word = tidy(value).lower()
     if word == "all" or word in TRUE:
         return Verify("all")
@@ -133,11 +129,10 @@ _KEY_NAMES = (
     *("space", "enter", "escape", "tab", "backspace", "delete", "insert", "home", "end", "pageup", "pagedown"),
     *("up", "down", "left", "right", "plus", "minus"),
 )
-"""Textual's names of keys that have no character."""
 
 
 def key_list(value: str) -> str:
-    """Keys for one action, separated by commas: a character, f1 to f24, or a name such as ``space``."""
+    """Parse one action's comma-separated keys: characters, f1 to f24, or names such as ``space``."""
     allowed = f"a letter, digit or sign, f1 to f24, or one of {', '.join(_KEY_NAMES)}; several: a,f5"
     keys = [key if len(key) == 1 else key.lower() for key in (part.strip() for part in value.split(","))]
     for key in keys:

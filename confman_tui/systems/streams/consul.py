@@ -23,7 +23,7 @@ _MODES = {"": "&stale", "stale": "&stale", "default": "", "consistent": "&consis
 
 
 class ConsulStreams:
-    """Implements `Streams`."""
+    """The `Streams` for Consul: a watch is a blocking query, and a lease is a session."""
 
     every_event = False
     limits_connections = True
@@ -33,24 +33,23 @@ class ConsulStreams:
     ttl_range_s = (10, 3600)
 
     def put(self, key: str, number: int) -> Call[int]:
-        """See `Streams`. Only a transaction returns the index of a write."""
+        """Set a key in a transaction, since only that returns the write's index."""
         operation = {"Verb": "set", "Key": key, "Value": b64encode(str(number).encode()).decode()}
         response = yield Request("PUT", "/v1/txn", json.dumps([{"KV": operation}]).encode())
         return whole(response.json()["Results"][0]["KV"]["ModifyIndex"])
 
     def watch(self, key: str, after: int, consistency: str) -> Request:
-        """See `Streams`."""
         return Request("GET", f"/v1/kv/{quote(key)}?index={after}&wait=50s{_MODES[consistency]}")
 
     def changes(self, response: Response) -> Changes:
-        """See `Streams`. A server that is catching up may not have the key yet."""
+        """Parse a blocking query's response. A server that is catching up may not have the key yet."""
         if response == (404, b""):
             return Changes()
         (entry,) = response.json()
         return Changes([(whole(entry["ModifyIndex"]), written_number(b64decode(entry["Value"] or "")))])
 
     def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:
-        """See `Streams`. Without health checks, the session does not end when its agent merely fails."""
+        """Create a session without health checks, so that it does not end when its agent merely fails."""
         body = {"Name": _name(run), "TTL": f"{ttl_s}s", "Checks": [], "NodeChecks": []}
         created = yield Request("PUT", "/v1/session/create", json.dumps(body).encode())
         session = str(UUID(created.json()["ID"]))
@@ -59,7 +58,6 @@ class ConsulStreams:
         return GrantedLease(session, ttl_s, (node, index) if index else None)
 
     def renew(self, lease: GrantedLease) -> Call[int]:
-        """See `Streams`."""
         response = yield Request("PUT", f"/v1/session/renew/{lease.id}", b"")
         if response.status == 404 and lease.id.encode() in response.body:
             return 0
@@ -68,7 +66,7 @@ class ConsulStreams:
         return lease.ttl_s
 
     def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
-        """See `Streams`. When autopilot removes a dead server, the sessions of its node go with it."""
+        """Look up a session. When autopilot removes a dead server, the sessions of its node go with it."""
         if (yield _info(lease.id)).json():
             return LeaseState.ALIVE
         if lease.owner is None:
@@ -77,12 +75,10 @@ class ConsulStreams:
         return LeaseState.GONE if (yield from _registered(node)) == index else LeaseState.NODE_REMOVED
 
     def granted(self, run: int, serials: int) -> Call[list[str]]:
-        """See `Streams`."""
         sessions = (yield Request("GET", "/v1/session/list?consistent")).json() or ()
         return [str(UUID(session["ID"])) for session in sessions if session["Name"] == _name(run)]
 
     def revoke(self, lease_id: str) -> Call[None]:
-        """See `Streams`."""
         response = yield Request("PUT", f"/v1/session/destroy/{lease_id}", b"")
         if b"Unknown session" not in response.body:
             response.json()
@@ -97,6 +93,6 @@ def _info(session: str) -> Request:
 
 
 def _registered(node: str) -> Call[int]:
-    """The index at which a node entered the catalog; 0 if it is not there, or hidden by ACLs."""
+    """Return the index at which a node entered the catalog; 0 if it is missing or hidden by ACLs."""
     found = (yield Request("GET", f"/v1/catalog/node/{quote(node, safe='')}?consistent")).json()
     return whole(found["Node"]["CreateIndex"]) if found else 0

@@ -31,16 +31,13 @@ class EtcdStreams:
     ttl_range_s = (2, 3600)
 
     def put(self, key: str, number: int) -> Call[int]:
-        """See `Streams`."""
         response = yield _post("kv/put", key=_encoded(key), value=_encoded(str(number)))
         return whole(response.json()["header"]["revision"])
 
     def watch(self, key: str, after: int, consistency: str) -> Request:
-        """See `Streams`."""
         return _post("watch", create_request={"key": _encoded(key), "start_revision": str(after + 1)})
 
     def changes(self, response: Response) -> Changes:
-        """See `Streams`."""
         message = response.json()
         if "error" in message:
             return Changes(error=line(message["error"]["message"], 100) or "the watch failed")
@@ -52,13 +49,11 @@ class EtcdStreams:
         return Changes([(whole(kv["mod_revision"]), written_number(b64decode(kv.get("value", "")))) for kv in pairs])
 
     def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:
-        """See `Streams`."""
         response = yield _post("lease/grant", ID=str(run + serial), TTL=str(ttl_s))
         exists = b"lease already exists" in response.body
         return GrantedLease(f"{run + serial:016x}", 0 if exists else whole(response.json()["TTL"]))
 
     def renew(self, lease: GrantedLease) -> Call[int]:
-        """See `Streams`."""
         number = str(int(lease.id, 16))
         status, body = yield _post("lease/keepalive", ID=number)
         result = Response(status, body.partition(b"\n")[0]).json()["result"]
@@ -67,7 +62,7 @@ class EtcdStreams:
         return whole(result.get("TTL", 0))
 
     def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
-        """See `Streams`. Attaching a key goes through Raft, whereas TimeToLive only asks one member."""
+        """Check a lease by attaching a key, which goes through Raft, whereas TimeToLive reaches one member."""
         response = yield _post("kv/put", key=_encoded(key), lease=str(int(lease.id, 16)))
         if _NOT_FOUND in response.body:
             return LeaseState.GONE
@@ -75,12 +70,10 @@ class EtcdStreams:
         return LeaseState.ALIVE
 
     def granted(self, run: int, serials: int) -> Call[list[str]]:
-        """See `Streams`. It needs no request."""
         yield from ()
         return [f"{run + serial:016x}" for serial in range(serials)]
 
     def revoke(self, lease_id: str) -> Call[None]:
-        """See `Streams`."""
         response = yield _post("lease/revoke", ID=str(int(lease_id, 16)))
         if _NOT_FOUND not in response.body:
             response.json()

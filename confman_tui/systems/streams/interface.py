@@ -22,7 +22,7 @@ class Response(NamedTuple):
     body: bytes
 
     def json(self) -> Any:
-        """The parsed body of a 200. Raises ValueError for any other response."""
+        """Parse the body of a 200. Raise ValueError for any other response."""
         if self.status != 200:
             raise ValueError(f"status {self.status}")
         return json.loads(self.body)
@@ -40,7 +40,6 @@ class Changes(NamedTuple):
     compacted: int = 0
     """If the watch was cancelled by a compaction: the oldest revision that can still be watched."""
     error: str = ""
-    """Why the server ended the watch."""
 
 
 class GrantedLease(NamedTuple):
@@ -74,14 +73,13 @@ class Streams(Protocol):
     """Whether requests that hang at a node can lock out other clients."""
     max_watchers: int
     ttl_s: int
-    """The default TTL of a lease."""
     ttl_range_s: tuple[int, int]
 
     def put(self, key: str, number: int) -> Call[int]:
         """Set a key, and return the revision of that write."""
 
     def watch(self, key: str, after: int, consistency: str) -> Request:
-        """Watch a key for changes after a revision."""
+        """Build a request that watches a key for changes after a revision."""
 
     def changes(self, response: Response) -> Changes:
         """Parse one message of a watch. Raises one of `MALFORMED`."""
@@ -96,14 +94,13 @@ class Streams(Protocol):
         """Ask a quorum whether a lease exists. It may write ``key`` to find out."""
 
     def granted(self, run: int, serials: int) -> Call[list[str]]:
-        """The IDs of all leases that a run may have created with serial numbers below ``serials``."""
+        """Return the IDs of all leases that a run may have created with serial numbers below ``serials``."""
 
-    def revoke(self, lease_id: str) -> Call[None]:
-        """Remove a lease if it exists."""
+    def revoke(self, lease_id: str) -> Call[None]: ...
 
 
 def whole(value: Any) -> int:
-    """A revision or TTL from a response. Raises ValueError unless it fits a signed 64-bit number."""
+    """Parse a revision or TTL. Raise ValueError unless it is a non-negative signed 64-bit integer."""
     number = int(value)
     if not 0 <= number < 1 << 63:
         raise ValueError("out of range")
@@ -111,5 +108,5 @@ def whole(value: Any) -> int:
 
 
 def written_number(value: bytes) -> int:
-    """The number that `Streams.put` wrote; 0 for any other value."""
+    """Parse the number that `Streams.put` wrote; 0 for any other value."""
     return int(value) if value.isdigit() and len(value) < 16 else 0

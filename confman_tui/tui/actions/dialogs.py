@@ -16,10 +16,9 @@ from confman_tui.tui.screens.tier import TierDialog
 
 
 class DialogActions(BaseApp):
-    """Dialogs."""
+    """The app's actions that open a dialog."""
 
     def action_tier(self) -> None:
-        """Choose the tier."""
         config = self.state.config
         present = config.tier if config is not None else ""
 
@@ -30,7 +29,6 @@ class DialogActions(BaseApp):
         self.push_screen(TierDialog(present), on_chosen)
 
     def action_overrides(self) -> None:
-        """Choose users, rate and more of the next runs."""
         assert self.state.config is not None
 
         def on_chosen(wanted: Settings | None) -> None:
@@ -44,27 +42,22 @@ class DialogActions(BaseApp):
         self.push_screen(OverridesDialog(self.state.config), on_chosen)
 
     def action_series(self) -> None:
-        """Open the graphs of the last series, unless a dialog is open."""
         if self.screen is self.dashboard and self.state.series is not None:
             self.push_screen(SeriesDialog(self.state, self.renderer))
 
     def action_rounds(self) -> None:
-        """Open the drill's rounds and verdict, unless a dialog is open."""
         if self.screen is self.dashboard:
             self.push_screen(RoundsDialog(self.state, self.renderer))
 
     def action_members(self) -> None:
-        """Open the members and their health."""
         self.push_screen(MembersDialog(self.state, self.renderer, self.session.compare_data))
 
     def action_details(self) -> None:
-        """Open the figures of the chosen row."""
         row = self.dashboard.selected(self.state)
         if row is not None:
             self.show_details(row.scenario.name)
 
     def show_details(self, scenario: str) -> None:
-        """Open a scenario's figures."""
         row = self.state.row(scenario)
         if row is None:
             return
@@ -74,7 +67,6 @@ class DialogActions(BaseApp):
         self.push_screen(DetailsDialog(row, self.state.names, self.renderer))
 
     def action_help(self) -> None:
-        """Open the help."""
         self.push_screen(HelpDialog(self.shown_key, self.TABLE))
 
     def action_manual(self) -> None:
@@ -87,6 +79,5 @@ class DialogActions(BaseApp):
         self.switch_screen(ManualScreen())
 
     def action_command_palette(self) -> None:
-        """Open the palette, unless it is open."""
         if not isinstance(self.screen, CommandPalette):
             self.push_screen(CommandPalette(placeholder="What do you want to do?", id="--command-palette"))

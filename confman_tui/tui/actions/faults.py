@@ -22,15 +22,12 @@ class FaultActions(BaseApp):
     """Faults and the drill. Each is previewed first, and confirmed by the user where that is required."""
 
     def action_kill(self) -> None:
-        """Kill the leader."""
         self._fault_leader(FaultKind.KILL)
 
     def action_isolate(self) -> None:
-        """Isolate the leader."""
         self._fault_leader(FaultKind.ISOLATE)
 
     def action_pause(self) -> None:
-        """Pause the leader, or resume a paused node."""
         paused = self.state.touched(frozenset({FaultKind.PAUSE}))
         if paused:
             self._fault(FaultKind.RESUME, paused[0])
@@ -38,7 +35,6 @@ class FaultActions(BaseApp):
             self._fault_leader(FaultKind.PAUSE)
 
     def action_fault(self) -> None:
-        """Choose a follower and what to do to it."""
         offers = [(node, kind) for node in followers(self.state) for kind in fault_kinds(self.state, node)]
 
         def on_chosen(offer: tuple[str, FaultKind] | None) -> None:
@@ -48,17 +44,14 @@ class FaultActions(BaseApp):
         self.push_screen(FaultDialog(tuple(offers), dict(self.state.names)), on_chosen)
 
     def action_partition(self) -> None:
-        """Choose two nodes, and cut the link between them."""
         assert self.state.view is not None
         dialog = PartitionDialog(self.state.view.answering, self.state.view.leader, self.state.names)
         self.push_screen(dialog, lambda link: self._fault(FaultKind.PARTITION, *link) if link else None)
 
     def action_revive(self) -> None:
-        """Bring back every node that this program took down."""
         self.session.revive()
 
     def action_drill(self) -> None:
-        """Ask for the fault and the number of rounds, and start the election drill."""
         assert self.state.config is not None
         # the usual faults, and the one given with --fault
         kinds: list[str] = [kind for kind in self.state.config.faults if kind in USUAL or kind == self.drill_plan[0]]
@@ -103,8 +96,7 @@ class FaultActions(BaseApp):
     def _ask_about(
         self, plan: Callable[[], FaultPlan], do: Callable[[], None], title: str, what: str, yes: str
     ) -> None:
-        """Preview the fault on another thread (finding a process takes a while), ask for confirmation if required, and
-        cause it."""
+        """Preview the fault on a thread (finding a process is slow), confirm it if required, and call ``inject``."""
 
         async def work() -> None:
             try:

@@ -1,4 +1,4 @@
-"""Actions of kept runs: their table and their replay."""
+"""Actions that open the run history and replay a saved run."""
 
 from __future__ import annotations
 
@@ -11,10 +11,9 @@ from confman_tui.tui.keys.availability import why_no_reading
 
 
 class HistoryActions(BaseApp):
-    """The history."""
+    """The app's actions for saved runs."""
 
     def action_history(self) -> None:
-        """Open the table of kept runs, unless a dialog is open."""
         if self.screen is not self.dashboard:
             return
         # imported here, so that the program's start does not wait for it
@@ -25,7 +24,6 @@ class HistoryActions(BaseApp):
         self.push_screen(HistoryScreen(RunStore(self.options.output_dir), self.renderer, host))
 
     def _replay(self, run: StoredRun) -> None:
-        """Replay a run."""
         reason = why_no_reading(self.state)
         if reason is not None:
             self.say(reason, "warning")

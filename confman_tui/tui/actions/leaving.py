@@ -1,4 +1,4 @@
-"""Leaving the program: with a question, by a signal, at once, and when the session takes too long to end."""
+"""Quitting: after a confirmation, on a signal, immediately, or when the session takes too long to end."""
 
 from __future__ import annotations
 
@@ -17,22 +17,18 @@ from confman_tui.tui.text import clean
 
 
 class LeavingActions(BaseApp):
-    """Leaving. The session is asked to end first; the screen closes when it has ended or the time limit is over."""
+    """The app's actions for quitting. The TUI closes once the session has ended, or after a time limit."""
 
     left_at_once = False
-    """Whether the screen closed without waiting for the session's end."""
     stays_behind = ""
-    """What was left undone when the screen closed at once; empty if nothing was."""
+    """Describes the cleanup that `quit_now` left undone; empty if there is none."""
     forced_exit: int | None = None
-    """The exit code that a signal asked for."""
     _seen_progress: ProgressMade | None = None
     _progressed_at = float("-inf")
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
-        """Raises `UsageError` when a key of ``options.keymap`` can't work."""
         super().__init__(session, options, lag=lag)
         self.last_words: list[str] = []
-        """Problems that the session reported while it ended, such as data that could not be removed."""
 
     def summary(self) -> str:
         """Return the tables that a headless run would print, for the latest result of everything that ran."""
@@ -46,14 +42,14 @@ class LeavingActions(BaseApp):
         return "\n\n".join(blocks)
 
     def farewell(self) -> str:
-        """One line to print after the summary: what a watch saw, and data that could not be removed. May be empty."""
+        """Return a line to print after the summary: what `watch` saw, and shutdown problems. May be empty."""
         watched, said = self.state.watched, []
         if watched is not None:
             said = [watch_headline(watched, self.options.clock()), f"files in {self.options.output_dir}"]
         return clean("; ".join([*said, *self.last_words]), 2000)
 
     async def action_quit(self) -> None:
-        """Leave, after a confirmation if something is running. The second time, leave at once."""
+        """Quit, after a confirmation if something is running. The second time, quit immediately."""
         if self.closing_since is not None:
             self.leave_at_once()
         elif self.state.busy:
@@ -65,7 +61,7 @@ class LeavingActions(BaseApp):
             self.leave()
 
     async def action_interrupt(self) -> None:
-        """^C: close the open dialog, confirm leaving if that is the question, or leave as ``q`` does."""
+        """Handle ^C: close the open dialog, confirm the quit dialog, or quit as ``q`` does."""
         if self.closing_since is not None or self.screen is self.dashboard:
             await self.action_quit()
         elif isinstance(self.screen, Dialog):
@@ -74,7 +70,6 @@ class LeavingActions(BaseApp):
             self.pop_screen()
 
     def leave(self) -> None:
-        """Ask the session to end."""
         if self.closing_since is not None:
             return
         self.closing_since = self.options.clock()
@@ -84,8 +79,7 @@ class LeavingActions(BaseApp):
         self.draw()
 
     def watch_leaving(self) -> None:
-        """Close the screen when the time limit is over. Unless a signal asked for the end, progress restarts it:
-        deleting keys one by one can take minutes."""
+        """Quit now if the time limit is over. Slow cleanup that makes progress extends it, except after a signal."""
         if self.closing_since is None:
             return
         now = self.options.clock()
@@ -97,13 +91,11 @@ class LeavingActions(BaseApp):
             self.leave_at_once()
 
     def leave_at_once(self) -> None:
-        """Close the screen without waiting for the session, and note what is left undone."""
         self.left_at_once = True
         self.stays_behind = self.session.leave_behind()
         self.finish()
 
     def finish(self) -> None:
-        """End the screen."""
         reasons = self.state.exit_reasons
         if self.forced_exit is not None:
             reasons.add(self.forced_exit, "interrupted", printed=True)

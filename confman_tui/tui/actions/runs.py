@@ -1,4 +1,4 @@
-"""Actions of load (start, change, stop), of the seeded data, and of finding or starting a cluster."""
+"""Actions that start, change and stop load, reset the seeded data, and find or start a cluster."""
 
 from __future__ import annotations
 
@@ -20,12 +20,11 @@ RATE_STEP = 1.1
 
 
 class RunActions(BaseApp):
-    """Load and cluster."""
+    """The app's actions for load, seeded data and the cluster connection."""
 
     _last_search: CapacityChoice | None = None
 
     def action_run(self, *names: str) -> None:
-        """Run these scenarios in turn."""
         if self.state.phase is Phase.IDLE:
             updates.asked(self.state, names)
         self.session.run_scenarios(names)
@@ -33,11 +32,9 @@ class RunActions(BaseApp):
         self.draw()
 
     def action_suite(self) -> None:
-        """Run all scenarios of the suite."""
         self.action_run(*(scenario.name for scenario in scenarios.suite()))
 
     def action_workload(self) -> None:
-        """Run the workload of ``--workload``, or a preset that the user chooses."""
         if self.options.workload is not None:
             self.action_run(self.options.workload.name)
             return
@@ -50,15 +47,12 @@ class RunActions(BaseApp):
             self.action_run(name)
 
     def action_stop(self) -> None:
-        """Stop what runs."""
         self.session.stop()
 
     def action_rate_up(self) -> None:
-        """Raise the rate of the open loop that runs."""
         self.session.change_rate(RATE_STEP)
 
     def action_rate_down(self) -> None:
-        """Lower the rate of the open loop that runs."""
         self.session.change_rate(1 / RATE_STEP)
 
     def action_capacity(self) -> None:
@@ -79,7 +73,7 @@ class RunActions(BaseApp):
         self.push_screen(CapacityDialog(offered, self._last_search or first, options.max_rate), on_chosen)
 
     def action_sweep(self) -> None:
-        """Measure at several sizes of the data, one after another."""
+        """Ask for key counts, and measure at each in turn."""
 
         def on_chosen(sizes: tuple[int, ...] | None) -> None:
             if sizes is not None:
@@ -97,7 +91,7 @@ class RunActions(BaseApp):
         return f" The tier seeds {keys}; {self.shown_key('put_back')} removes what runs have written since."
 
     def ask_to_seed(self, volume: Volume) -> None:
-        """Ask whether as much is to be seeded, and begin again what needs it."""
+        """Ask the user to confirm seeding this much data and, if confirmed, restart the run that needs it."""
         facts = (f"This writes {volume}.", "Each node keeps all of it in memory and on its disk.")
 
         def on_answer(agreed: bool | None) -> None:
@@ -107,24 +101,22 @@ class RunActions(BaseApp):
         self.push_screen(ConfirmDialog("seed this much data?", facts, "", "seed it"), on_answer)
 
     def action_put_back(self) -> None:
-        """Put the data back to the seeded state."""
+        """Reset the data to the seeded state."""
         self.session.put_back()
 
     def action_choose_run(self) -> None:
-        """Choose a scenario from a list: what a click on the keys of all scenarios does."""
+        """Let the user choose a scenario from a list; a click on the key bar's "run" entry calls this."""
         runs = [action for action in self.TABLE.actions if action.id.startswith(RUN)]
         runs = [run for run in runs if run.id.removeprefix(RUN) not in self.state.unsupported]
         choices = [(f"{self.shown_key(run.id)}  {run.help}", run.id.removeprefix(RUN)) for run in runs]
         self.push_screen(ChoiceDialog("run", "", tuple(choices)), self._run_chosen)
 
     def action_leftovers(self) -> None:
-        """Remove the data of earlier runs."""
+        """Remove the data that earlier runs left in the cluster."""
         self.session.remove_leftovers()
 
     def action_retry(self) -> None:
-        """Look for the cluster again."""
         self.session.retry()
 
     def action_demo(self) -> None:
-        """Start the demo cluster."""
         self.session.start_demo()

@@ -1,4 +1,4 @@
-"""Actions of the view: time window, graphs, event log, picture of the screen."""
+"""Actions that change the view: time window, graphs, event log and screenshots."""
 
 from __future__ import annotations
 
@@ -9,19 +9,19 @@ from confman_tui.tui.base_app import BaseApp, Panes
 from confman_tui.tui.screens.event_list import EventsDialog
 
 SCROLL = 0.25
-"""Share of the window that one step through time takes."""
+"""Share of the time window that one scroll step covers."""
 
 
 def picture_with_blanks(svg: str) -> str:
-    """Makes viewers such as librsvg keep leading spaces in the picture's texts."""
+    """Return the SVG, marked so that viewers such as librsvg keep leading spaces."""
     return svg.replace("<svg ", '<svg xml:space="preserve" ', 1)
 
 
 class ViewActions(BaseApp):
-    """The view. None of these changes what is collected."""
+    """The app's actions for the view. None of them changes what is collected."""
 
     def action_hold(self) -> None:
-        """Hold the view as it is, or let it continue."""
+        """Freeze or unfreeze the view."""
         if self.held is None:
             now = self.frame()
             self.held = replace(now, state=now.state.copy())
@@ -32,19 +32,16 @@ class ViewActions(BaseApp):
         self.draw(Panes.ALL)
 
     def action_graphs(self) -> None:
-        """Show another graph."""
         self.dashboard.switch_graph()
 
     def action_percentiles(self) -> None:
-        """Add p95 and the maximum to the latency graph, or take them away."""
+        """Toggle p95 and the maximum in the latency graph."""
         self.dashboard.toggle_percentiles()
 
     def action_zoom_in(self) -> None:
-        """Show less time."""
         self._zoomed(self.window.zoom_in(), "15 s is the shortest time shown.")
 
     def action_zoom_out(self) -> None:
-        """Show more time."""
         self._zoomed(self.window.zoom_out(), "10 min is the longest time shown.")
 
     def _zoomed(self, changed: bool, limit: str) -> None:
@@ -54,7 +51,7 @@ class ViewActions(BaseApp):
             self.say(limit)
 
     def action_earlier(self) -> None:
-        """Go back in time: to the event that is chosen in the log, or by a part of what is shown."""
+        """Scroll back in time, or jump to the event that is selected in the log."""
         pane = self.dashboard.log_pane
         if pane.has_focus and pane.chosen is not None and self.window.look_at(pane.chosen.at, self.options.clock()):
             self.draw(Panes.ALL)
@@ -62,7 +59,6 @@ class ViewActions(BaseApp):
             self._scroll(-SCROLL)
 
     def action_later(self) -> None:
-        """Go forward in time."""
         self._scroll(SCROLL)
 
     def _scroll(self, share: float) -> None:
@@ -74,7 +70,7 @@ class ViewActions(BaseApp):
         self.draw(Panes.ALL)
 
     def action_present(self) -> None:
-        """Show the present again."""
+        """Return the view to live."""
         if not self.window.live or self.window.zoomed:
             self.window.go_live()
             self.draw(Panes.ALL)
@@ -90,7 +86,6 @@ class ViewActions(BaseApp):
         pane.show(self.held or self.frame())
 
     def action_copy(self) -> None:
-        """Copy the chosen line of the event log."""
         chosen = self.dashboard.log_pane.chosen
         if chosen is None:
             self.say("No line is selected.", "warning")
@@ -98,7 +93,7 @@ class ViewActions(BaseApp):
         self.copy(chosen.plain, chosen.plain)
 
     def action_picture(self) -> None:
-        """Save a picture of the screen."""
+        """Save a screenshot as SVG."""
         stamp = datetime.fromtimestamp(self.options.clock()).strftime("%Y%m%d-%H%M%S")
         target = self.options.output_dir / f"screen-{stamp}.svg"
         try:

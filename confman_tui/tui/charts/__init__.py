@@ -1,1 +1,1 @@
-"""Graphs: what they show, the process that draws them, and its client on the screen's side."""
+"""Graphs: what they show, the process that draws them, and that process's client in the TUI."""

@@ -1,7 +1,4 @@
-"""The time axis that the timeline and the graphs of a dashboard share: plain values, no screen.
-
-All times are seconds since the epoch on the program's steady clock.
-"""
+"""The time axis shared by the timeline and the graphs. Times are epoch seconds on the steady clock."""
 
 from __future__ import annotations
 
@@ -10,19 +7,18 @@ import time
 from dataclasses import dataclass, replace
 
 SPANS: tuple[float, ...] = (15.0, 30.0, 60.0, 120.0, 300.0, 600.0)
-"""The window lengths that ``+`` and ``-`` step through, in seconds."""
 
 _STEPS = {15.0: 0.5, 30.0: 1.0, 60.0: 2.0, 120.0: 4.0, 300.0: 10.0, 600.0: 20.0}
-"""How far a live axis moves at a time, by window length. Moving a picture means writing all of it to the terminal, so
-it moves in a few large steps, and only its right edge grows in between."""
+"""Seconds by which a live axis advances, by window length. Shifting a graph rewrites all of it on the terminal, so the
+axis moves in a few large steps."""
 
 
 MARGIN = 0.02
 """Share of a run's length that is shown before and after it."""
 WHOLE_UP_TO_S = 60.0
-"""A run up to this long has its whole axis from the start; that of a longer or open-ended one grows with it."""
+"""A run up to this long gets its full axis from the start; a longer or open-ended run's axis grows."""
 GROWTH = 1.25
-"""By this factor at a time, so that the run always fills four fifths."""
+"""The factor by which a run's axis grows, so that the run always fills four fifths."""
 OVERTIME_S = 5.0
 """The axis stays as it is for this long after a run's planned end, while its writes are verified."""
 
@@ -34,29 +30,27 @@ class TimeAxis:
     start: float
     end: float
     now: float
-    """The moment up to which there can be data: later than ``end`` when scrolled back."""
+    """The latest time that can have data: later than ``end`` when scrolled back."""
     live: bool = True
     """Whether the right edge follows the clock: ticks are then relative to now, else times of day."""
     origin: float | None = None
-    """The start of the run to which it is fitted: ticks then count from there."""
+    """The start of the run to which the axis is fitted, if any: ticks then count from there."""
 
     @property
     def span(self) -> float:
-        """Its length in seconds."""
         return self.end - self.start
 
     @property
     def view(self) -> tuple[float, float | None]:
-        """Identifies what the user chose to see: changes when they zoom or scroll, but not as time passes."""
+        """Identifies the user's zoom and scroll position; does not change as time passes."""
         return self.span, self.origin if self.live else self.end
 
     def column(self, at: float, width: int) -> int:
-        """The column of a moment in a picture of this width; may lie outside it."""
+        """Return the column of a time in a graph of this width; the column may lie outside the graph."""
         return math.floor((at - self.start) * width / self.span)
 
 
 def run_axis(start: float, end: float, now: float, *, live: bool = False) -> TimeAxis:
-    """The axis that shows a run as a whole."""
     margin = (end - start) * MARGIN
     return TimeAxis(start - margin, end + margin, now, live, start)
 
@@ -68,10 +62,10 @@ class CurrentRun:
     name: str
     start: float
     planned_s: float | None
-    """Including the warm-up; None if it is open-ended."""
+    """Includes the warm-up; None for an open-ended run."""
 
     def axis(self, now: float) -> TimeAxis:
-        """All of the run so far, or its last ten minutes."""
+        """Return the axis for the whole run so far, or for its last ten minutes."""
         elapsed, planned = now - self.start, self.planned_s
         if elapsed > SPANS[-1]:
             step = _STEPS[SPANS[-1]]
@@ -84,26 +78,23 @@ class CurrentRun:
 
 
 class TimeWindow:
-    """The part of the history that is shown: its length, and whether it follows the clock, is held or scrolled back."""
+    """The visible period: its length in seconds (one of `SPANS`), and whether it is live, frozen or scrolled."""
 
     def __init__(self, span: float = 60.0) -> None:
-        """``span``: seconds shown at first, one of `SPANS`."""
         if span not in SPANS:
             raise ValueError(f"span {span:g} s; allowed: {', '.join(f'{allowed:g}' for allowed in SPANS)}")
         self._span = span
         self._end: float | None = None
         self._held_at: float | None = None
         self._fitted: tuple[str, float, float] | None = None
-        """(name, start, end) of the run that is shown whole."""
         self._fit_is_over = False
-        """Whether it is shown only because the view is held."""
         self.current_run: CurrentRun | None = None
-        """The axis is fitted to it, unless the user has zoomed or scrolled."""
+        """The run that the axis follows, unless the user has zoomed or scrolled."""
         self._held_run: CurrentRun | None = None
         self._followed_s = span
-        """The length of its axis when that was last drawn: where zooming starts."""
+        """The length of the followed run's axis when it was last drawn; zooming starts from here."""
         self.zoomed = False
-        """Whether the user has chosen a length instead."""
+        """Whether the user has chosen a length instead of following the run."""
 
     @property
     def _followed(self) -> CurrentRun | None:
@@ -113,22 +104,19 @@ class TimeWindow:
 
     @property
     def span(self) -> float:
-        """Seconds shown."""
         return self._span
 
     @property
     def held(self) -> bool:
-        """Whether the view is held while the collection goes on."""
+        """Whether the view is frozen while collection goes on."""
         return self._held_at is not None
 
     @property
     def live(self) -> bool:
-        """Whether the right edge follows the clock."""
         return self._end is None and self._held_at is None and self._fitted is None
 
     @property
     def title(self) -> str:
-        """What is shown, in words."""
         if (run := self._followed) is not None:
             return f"{run.name}, started {clock_words(run.start)}{' (held)' if self.held else ''}"
         if self.live:
@@ -142,7 +130,6 @@ class TimeWindow:
         return f"{span_words(self._span)} until {clock_words(end)} ({how})"
 
     def axis(self, now: float) -> TimeAxis:
-        """The axis at this moment."""
         if self._held_at is not None:
             now = min(now, self._held_at)
         if self._fitted is not None:
@@ -158,11 +145,11 @@ class TimeWindow:
         return TimeAxis(self._end - self._span, self._end, now, live=False)
 
     def zoom_in(self) -> bool:
-        """Show less time; False when that is the least."""
+        """Show less time; return False if the window is already the shortest."""
         return self._zoom(-1)
 
     def zoom_out(self) -> bool:
-        """Show more time; False when that is the most."""
+        """Show more time; return False if the window is already the longest."""
         return self._zoom(+1)
 
     def _zoom(self, direction: int) -> bool:
@@ -178,15 +165,12 @@ class TimeWindow:
         return True
 
     def _unfit(self, span: float) -> None:
-        """Scroll freely, starting at the end of the run that was shown whole."""
+        """Switch to a window of ``span`` seconds that ends where the fitted run ends."""
         assert self._fitted is not None
         self._span, self._end, self._fitted = span, self._fitted[2], None
 
     def scroll(self, fraction: float, now: float, earliest: float | None = None) -> None:
-        """Move by a fraction of the window, back when negative; arriving at now follows the clock again.
-
-        ``earliest``: the first moment with data; the window can't move past it.
-        """
+        """Scroll by a fraction of the window (back if negative), not past ``earliest``; reaching now goes live."""
         if self._fitted is not None:
             if fraction > 0 and not self.held:
                 self.go_live()  # the time after the run was idle
@@ -204,7 +188,7 @@ class TimeWindow:
         self._end = None if end >= limit else end
 
     def look_at(self, at: float, now: float) -> bool:
-        """Show that moment in the middle; False if it is shown already."""
+        """Centre the window on a time; return False if that time is already visible."""
         axis = self.axis(now)
         if axis.start <= at <= axis.end:
             return False
@@ -214,7 +198,7 @@ class TimeWindow:
         return True
 
     def go_live(self) -> None:
-        """Follow the clock, or the current run, again. A held view stays held."""
+        """Follow the clock, or the current run, again. A frozen view stays frozen."""
         if self._held_at is None:
             self._fitted = None
         else:
@@ -223,26 +207,23 @@ class TimeWindow:
 
     @property
     def run(self) -> tuple[str, float, float] | None:
-        """(name, start, end) of the run that is shown whole."""
+        """(name, start, end) of the finished run that is shown whole, if any."""
         return self._fitted
 
     @property
     def fitted(self) -> bool:
-        """Whether a finished run is shown whole."""
         return self._fitted is not None
 
     def fit(self, name: str, start: float, end: float) -> None:
-        """Show this run whole, unless the user is looking at another period or holds the view."""
+        """Show this run whole, unless the user has scrolled or frozen the view."""
         if self._held_at is None and self._end is None and end > start:
             self._fitted, self._fit_is_over = (name, start, end), False
 
     def hold(self, now: float) -> None:
-        """Freeze the view at this moment."""
         if self._held_at is None:
             self._held_at, self._held_run = now, self.current_run
 
     def release(self) -> None:
-        """End the hold and follow the clock."""
         self._held_at = None
         self._end = None
         if self._fit_is_over:
@@ -250,11 +231,10 @@ class TimeWindow:
 
 
 def span_words(seconds: float) -> str:
-    """A window's length in words: ``15 s``, ``2 min``."""
     return f"{seconds:.0f} s" if seconds < 120 else f"{seconds / 60:.0f} min"
 
 
 def clock_words(at: float, tenths: bool = False) -> str:
-    """A moment as local time of day: ``12:04:11``, with tenths ``12:04:11.2``."""
+    """Return the local time of day: ``12:04:11``, or with tenths ``12:04:11.2``."""
     text = time.strftime("%H:%M:%S", time.localtime(at))
     return f"{text}.{int(at % 1 * 10)}" if tenths else text

@@ -1,7 +1,5 @@
-"""One graph with plotext, from its spec to rows of (text, style number). Runs in the renderer's process only.
-
-Uses plotext's object interface, and as few points as possible, because their number decides what a graph costs.
-"""
+"""Draws one graph with plotext, as rows of (text, style number). Runs in the renderer process only. Uses as few points
+as possible, because their number decides what a graph costs."""
 
 from __future__ import annotations
 
@@ -15,13 +13,13 @@ from confman_tui.tui.charts.spec import BAND_LABEL, Band, GraphSpec, Layer, Mark
 
 _SGR = re.compile(r"\x1b\[([0-9;]*)m")
 _FILLED = "▒"
-"""Fills a band. Not the block that fills an area, so that the two differ without colour, too."""
+"""Differs from the block that fills an area, so that the two can be told apart without colour."""
 _BASE = 16
 """plotext carries style numbers as entries of the 256-colour palette, starting here; lower ones are theme colours."""
 
 
 def draw(spec: GraphSpec) -> Rows:
-    """Draw one graph. The rows' style numbers count along `GraphSpec.roles`."""
+    """Draw one graph. The rows' style numbers are indexes into `GraphSpec.roles`."""
     styles = {role: number for number, role in enumerate(spec.roles())}
     plotext.terminal.limit(False, False)
     figure = plotext.figure
@@ -57,7 +55,7 @@ def _pixel(style: int) -> Any:
 
 
 def _y(spec: GraphSpec, value: float) -> float:
-    """A value's position on the axis: for plotext, a logarithmic axis is linear in the logarithm."""
+    """Return a value's position on the y axis: for plotext, a logarithmic axis is linear in the logarithm."""
     if not spec.log:
         return value
     return math.log10(max(value, spec.y_low / 10))
@@ -68,7 +66,7 @@ def _y_limits(spec: GraphSpec) -> tuple[float, float]:
 
 
 def _canvas(spec: GraphSpec) -> tuple[int, int]:
-    """Columns and rows inside the axes."""
+    """Return the columns and rows inside the axes."""
     left = max((len(text) for _, text in spec.y_ticks), default=0)
     right = max((len(text) for _, text, _ in spec.right), default=0)
     return max(spec.width - left - 1 - right, 1), max(spec.height - 1 - bool(spec.x_ticks), 1)
@@ -99,7 +97,6 @@ def _band(
     ends: tuple[float, float],
     columns: int,
 ) -> None:
-    """Fill whole columns."""
     (low, high), (first, after) = ends, cells
     if first >= after:
         return
@@ -110,7 +107,6 @@ def _band(
 
 
 def _band_label(figure: Any, spec: GraphSpec, band: Band, style: int, ends: tuple[float, float], columns: int) -> None:
-    """A band's length in its middle, with a filled cell on either side."""
     first, after = band_cells(band.start, band.end, spec.x_end, columns)
     if after - first < len(band.label) + 2:
         return
@@ -120,7 +116,6 @@ def _band_label(figure: Any, spec: GraphSpec, band: Band, style: int, ends: tupl
 
 
 def _columns(figure: Any, xs: list[float], ys: list[float], marker: Any) -> None:
-    """Draw each pair of points as a vertical bar."""
     signal = figure.signal(xs, ys, marker=marker)
     for index in range(1, len(xs), 2):
         signal.line(index)
@@ -161,7 +156,7 @@ def _layer(figure: Any, spec: GraphSpec, layer: Layer, style: int, columns: int)
 
 
 def resample(xs: list[float], ys: list[float], step: float, count: int) -> tuple[list[float], list[float]]:
-    """The line as one point per column of dots, interpolated linearly, so that an area has no holes."""
+    """Return the line with one interpolated point per column of dots, so that an area has no holes."""
     out_x: list[float] = []
     out_y: list[float] = []
     index = 0
@@ -191,7 +186,6 @@ def _mark_line(figure: Any, spec: GraphSpec, x: float, style: int, ends: tuple[f
 def _mark_label(
     figure: Any, spec: GraphSpec, mark: Mark, style: int, ends: tuple[float, float], columns: int, rows: int
 ) -> None:
-    """The text on the top row."""
     start, label = label_start(mark, spec.x_end, columns), mark.label
     top = ends[1] - (ends[1] - ends[0]) / rows / 2
     text = plotext.colorize(label).fill(_pixel(style))
@@ -199,8 +193,7 @@ def _mark_label(
 
 
 def to_rows(ansi: str, width: int) -> Rows:
-    """Turn plotext's coloured text into rows of runs. Blanks join the run before them: they look the same in any style,
-    and each change of style costs the terminal some twenty bytes."""
+    """Turn plotext's coloured text into rows. Spaces keep the preceding style: a change costs some 20 bytes."""
     rows: Rows = []
     for line in ansi.rstrip("\n").split("\n"):
         row: list[str | int] = []

@@ -1,4 +1,4 @@
-"""The graphs of throughput and latency over time, as specs for the renderer. Pure: no screen, no plotext."""
+"""The graphs of throughput and latency over time, as specs for the renderer."""
 
 from __future__ import annotations
 
@@ -24,12 +24,11 @@ from confman_tui.tui.history.history import History
 from confman_tui.tui.history.moments import WARMUP
 
 MOST_POINTS = 120
-"""Most points per series: more would cost time without showing more."""
+"""Per series: more would cost time without showing more."""
 _BUCKETS = (1.0, 2.0, 3.0, 5.0, 10.0, 30.0)
 
 
 def bucket_seconds(span: float) -> float:
-    """Seconds that one point covers on an axis of this length."""
     for seconds in _BUCKETS:
         if span / seconds <= MOST_POINTS:
             return seconds
@@ -37,7 +36,7 @@ def bucket_seconds(span: float) -> float:
 
 
 def time_ticks(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
-    """(seconds from the axis' start, label): time into the run, else relative to now while live, else times of day."""
+    """Return (seconds from the axis' start, label) of each tick: time into the run, time ago, or time of day."""
     if axis.origin is not None:
         step, offset = time_step(axis.span, columns), axis.origin - axis.start
         steps = range(max(0, math.ceil(-offset / step)), math.floor((axis.span - offset) / step) + 1)
@@ -65,35 +64,32 @@ def _ago(seconds: float, minutes: bool) -> str:
 
 
 class TimePlot:
-    """What the graphs on the dashboard's time axis have in common."""
+    """Base of the plots that build a graph's spec on the dashboard's time axis."""
 
     def __init__(self) -> None:
         self.legend: tuple[LegendItem, ...] = ()
-        """The legend of the last spec, for display outside the picture."""
+        """The legend of the last spec, which is displayed outside the graph."""
         self.seconds = 1.0
-        """Seconds that each point of the last spec stands for."""
         self.names: Mapping[str, str] = {}
-        """Short names of the nodes by base URL."""
         self._view: object = None
         self._ends = LogScale()
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        """The graph to draw; None when there is nothing to draw in this period."""
+        """Return the graph to draw, or None if this period has no data."""
         raise NotImplementedError
 
     def forget(self) -> None:
-        """Another period will be shown: fit the scale to it at once."""
         self._view = None
 
     def _seen_anew(self, axis: TimeAxis) -> bool:
-        """Whether the user has zoomed or scrolled since the last drawing: the scale is then fitted anew."""
+        """Return whether the user has zoomed or scrolled since the last call."""
         anew, self._view = axis.view != self._view, axis.view
         return anew
 
     def _in_milliseconds(
         self, lines: Sequence[Line], axis: TimeAxis, history: History, width: int, height: int
     ) -> GraphSpec | None:
-        """These lines on a logarithmic axis; None if they are empty."""
+        """Return a graph of these lines on a logarithmic millisecond axis, or None if they are empty."""
         values = [max(point[1], 0.001) for line in lines for point in line.points if point]
         if not values:
             self.legend = ()
@@ -126,7 +122,7 @@ class TimePlot:
         return spec
 
     def _name_scenarios(self, spec: GraphSpec, axis: TimeAxis, history: History, columns: int) -> None:
-        """Each scenario's name where it starts, where there is room beside other labels and before the next mark."""
+        """Label the start of each scenario, where there is room beside other labels and before the next mark."""
         spans = history.scenarios(axis.start, axis.end)
         starts = [(label_start(mark, axis.span, columns), len(mark.label)) for mark in spec.marks if mark.label]
         taken = sorted([mark.x for mark in spec.marks] + [span.start - axis.start for span in spans])
@@ -152,7 +148,6 @@ class ThroughputPlot(TimePlot):
         self._scale = LinearScale()
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        """The graph to draw; None when there was no request in this period."""
         buckets = self._buckets(axis, history)
         if not buckets:
             self.legend = ()
@@ -178,7 +173,7 @@ class ThroughputPlot(TimePlot):
     def _failures(
         self, spec: GraphSpec, axis: TimeAxis, buckets: list[SecondsBucket], width: int, rows: int
     ) -> list[LegendItem]:
-        """A column for each cell with failures, with the causes stacked, each at least one cell high."""
+        """Stack failures by cause in columns, each cause at least one cell high; return their legend items."""
         columns = max(width - LEFT, 1)
         per_cell, per_row = axis.span / columns, spec.y_high / rows
         lines = failure_lines([one for one in buckets if one.failed], axis.start, SecondsBucket.worst_failures)
@@ -201,10 +196,8 @@ class LatencyPlot(TimePlot):
     """Latency of successful requests in milliseconds on a logarithmic axis; each point the worst of its seconds."""
 
     all_lines = False
-    """Whether p95 and the maximum are drawn besides p50 and p99."""
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        """The graph to draw; None when there was no successful request in this period."""
         lines = latency_lines(self._buckets(axis, history), axis.start)
         lines = [line for line in lines if self.all_lines or line.name in ("p50", "p99")]
         return self._in_milliseconds(lines, axis, history, width, height)

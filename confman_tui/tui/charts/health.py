@@ -1,4 +1,4 @@
-"""A graph of how fast the nodes answered health checks, for periods without load. Pure: no screen, no plotext."""
+"""The graph of the nodes' health check latency, for periods without load."""
 
 from __future__ import annotations
 
@@ -13,16 +13,15 @@ from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
 
 _MOST_NODES = 5
-"""Most lines: nobody could follow more."""
+"""Nobody could follow more lines."""
 
 
 class HealthPlot(TimePlot):
-    """A line per node: each second's slowest answer to a poll, in milliseconds on a logarithmic axis."""
+    """A line per node: each second's slowest health check, in milliseconds on a logarithmic axis."""
 
     TITLE = "health check latency · ms, log"
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        """The graph to draw; None when no node answered in this period."""
         leader = history.account.roles.leader.last
         lines = []
         for place, node in enumerate(history.nodes[:_MOST_NODES]):

@@ -1,4 +1,4 @@
-"""A graph of what can delay a leader's heartbeats, from the nodes' metrics. Pure: no screen, no plotext."""
+"""The graph of heartbeat and WAL fsync times from the nodes' metrics: what can delay a leader's heartbeats."""
 
 from __future__ import annotations
 
@@ -15,15 +15,14 @@ from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
 
 _LEAST_MS = 5.0
-"""The finest class of the metrics; faster ones are drawn at this height."""
+"""The metrics' smallest histogram bucket; faster durations are drawn at this height."""
 
 
 class HeartbeatPlot(TimePlot):
-    """The leader's slowest heartbeat round and each node's slowest flush, in ms on a logarithmic axis: a level line for
-    the time between two scrapes. It draws a histogram bucket's upper bound, or a summary's p99."""
+    """The slowest heartbeat round and each node's slowest WAL fsync between two scrapes, in ms on a log axis. The value
+    is a histogram bucket's upper bound, or a summary's p99."""
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        """The graph to draw; None when no node reported any heartbeat round or flush in this period."""
         found = {
             node: sorted(history.metrics.spans(node, axis.start, axis.end), key=lambda span: span.since)
             for node in history.nodes
@@ -39,7 +38,7 @@ class HeartbeatPlot(TimePlot):
 
 
 def _levels(spans: Iterable[NodeActivity], field: str, axis: TimeAxis) -> list[Point | None]:
-    """A level line for each span with such durations."""
+    """Return a horizontal segment at the peak of ``field`` for each span that has such durations."""
     points: list[Point | None] = []
     for span in spans:
         if (found := getattr(span, field)).count:

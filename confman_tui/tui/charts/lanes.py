@@ -1,4 +1,4 @@
-"""The cluster's timeline as rows of cells: a lane per node, one for writes, a line of terms. Pure, no screen."""
+"""Draws the cluster's timeline as rows of cells: lanes for nodes, writes, reads and Raft terms."""
 
 from __future__ import annotations
 
@@ -25,19 +25,18 @@ UNPROBED_GLYPH = "·"
 UNPROBED_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"
 
 Number = Callable[[str], int]
-"""Gives the number of a role."""
+"""Returns the style number of a colour role."""
 
 
 @dataclass(slots=True)
 class Lanes:
-    """Draws the timeline; remembers the scale of the writes between pictures."""
+    """Draws the timeline, and remembers the scale of the writes lane between redraws."""
 
     scale: LinearScale = field(default_factory=LinearScale)
     writes: bool = True
     _view: object = None
 
     def forget(self) -> None:
-        """Another time is to be seen: the scale follows it at once."""
         self._view = None
 
     def rows(
@@ -51,12 +50,7 @@ class Lanes:
         *,
         reads: bool = True,
     ) -> list[Row]:
-        """The rows, ``width`` cells each: the nodes' in their order, writes, reads, terms.
-
-        Args:
-            cursor: a cell to stand out.
-            reads: whether reads, where they were checked, have a row.
-        """
+        """Return rows of ``width`` cells: nodes, writes, reads and terms. ``cursor`` is a cell to highlight."""
         labels = label_width(names, width)
         grid = Grid.of(axis, max(width - labels, 1))
         lines = [(fit_label(names.get(node, node), labels), *_node_lane(grid, history, node)) for node in history.nodes]
@@ -94,13 +88,13 @@ class Lanes:
 
 
 def label_width(names: Mapping[str, str], width: int) -> int:
-    """Cells of the label column, the blank after it included."""
+    """Return the width of the label column, including the space after it."""
     longest = max((len(name) for name in names.values()), default=0)
     return min(max(longest, len("writes")), max(width // 5, 6)) + 1
 
 
 def fit_label(text: str, width: int) -> str:
-    """A label fitted to its column; of a long one the end is kept, which holds the port."""
+    """Pad or cut a label to its column; a long label keeps its end, which has the port."""
     shown = "".join(character if character.isprintable() and ord(character) < 0x300 else "?" for character in text)
     room = width - 1
     if len(shown) > room:
@@ -153,7 +147,7 @@ def _state_role(state: NodeState, term: int | None) -> str:
 
 
 def _window_cells(grid: Grid, outage: Outage) -> tuple[int, int]:
-    """(first, after the last) cell of a window: those it covers by half, and at least one."""
+    """Return (first, one past the last) of the cells that an outage covers by half; at least one cell."""
     first = math.floor((outage.start - grid.start) / grid.cell_s + 0.5)
     after = max(math.floor((outage.end - grid.start) / grid.cell_s + 0.5), first + 1)
     return max(first, 0), min(after, grid.cells)
@@ -165,10 +159,8 @@ def _shade(cells: list[str], roles: list[str], first: int, after: int) -> None:
 
 
 def _mark_unprobed(cells: list[str], roles: list[str], grid: Grid, first: float | None, now: float) -> None:
-    """Where no write was tried, nothing is known: that must look neither like an outage nor like success.
-
-    An idle cluster is probed once a second, so one acknowledgement covers the cells up to the next.
-    """
+    """Mark the cells in which no write was sent: they must look neither like an outage nor like success. An idle
+    cluster is probed once a second, so one acknowledgement covers the cells up to the next."""
     if first is None:
         return
     spoken = math.ceil(PROBE_IDLE_S * 1.5 / grid.cell_s)
@@ -190,8 +182,7 @@ def _mark_unprobed(cells: list[str], roles: list[str], grid: Grid, first: float 
 
 
 def _window_text(grid: Grid, outage: Outage) -> tuple[str, int]:
-    """A label with a window's length, in the longest form that fits, and where it starts. Empty when there is no room:
-    a label must not cover writes that succeeded."""
+    """Return the longest label that fits inside the outage (it must not cover successes), and its first cell."""
     (first, after), seconds = _window_cells(grid, outage), outage.seconds
     length = short_seconds(seconds)
     for text in (f" write downtime {length} ", f" downtime {length} ", length, f"{seconds:.1f}s"):

@@ -1,4 +1,4 @@
-"""The latencies of one second, grouped into classes narrow enough for a histogram's columns."""
+"""The latencies of one second, grouped into buckets for the live histogram."""
 
 from __future__ import annotations
 
@@ -6,23 +6,21 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 
 _BITS = 6
-"""A class is one of 32 equal parts of a doubling: at most 3 % wide."""
+"""A bucket is one of 32 equal parts of a doubling: at most 3 % wide."""
 
 
 class LatencyClasses:
-    """Keeps the raw counts, and groups them into classes only when they are asked for: most screens have no room for a
-    histogram and should not pay for it."""
+    """One second's latencies, bucketed on first use, because most terminals have no room for the histogram."""
 
     __slots__ = ("_classes", "_counted")
 
     def __init__(self, counted: Mapping[int, int]) -> None:
-        """``counted``: how many requests took each number of µs."""
         self._counted = counted
         self._classes: Counter[int] | None = None
 
     @property
     def classes(self) -> Counter[int]:
-        """How many requests each class holds, by its least value in µs."""
+        """Requests per bucket, by the bucket's lower bound in µs."""
         if self._classes is None:
             found: Counter[int] = Counter()
             held = found.get
@@ -35,7 +33,7 @@ class LatencyClasses:
 
 
 def together(seconds: Iterable[LatencyClasses]) -> list[tuple[int, int]]:
-    """(µs, requests) of the classes of several seconds, in order."""
+    """Return (µs, requests) of each bucket, summed over several seconds and sorted by latency."""
     whole: Counter[int] = Counter()
     for second in seconds:
         whole.update(second.classes)

@@ -1,4 +1,4 @@
-"""Marks in a graph over time: bands with their lengths, and labels that don't overlap."""
+"""Annotates a graph over time with outage bands, and keeps labels from overlapping."""
 
 from __future__ import annotations
 
@@ -18,9 +18,8 @@ def term_mark(x: float, term: int | None, role: str) -> Mark:
 
 
 def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int) -> None:
-    """A band for each stretch without leader or writes, with its length inside, or, where it is too narrow for
-    that, at the top beside it, behind the term's number if that stands there. One that is too short to count as an
-    outage, or has only just begun, has no length."""
+    """Add a band for each period without a leader or writes, labelled with its length inside or, if too narrow, at the
+    top. A period too short to count as an outage gets no label."""
     for begin, end, whole in history.account.interruptions(axis.start, axis.end, axis.now):
         band = Band(
             round(begin - axis.start, 3),
@@ -46,8 +45,8 @@ def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int
 
 
 def keep_apart(marks: list[Mark], columns: int, span: float) -> None:
-    """Shorten or drop labels that would overlap the next label or its line. The last ones, which are the newest,
-    win. A label moves to the left of its line only as a last resort, since it may then seem to name the line before."""
+    """Shorten or drop labels that would overlap the next mark; the newest labels win. A label moves left of its line
+    only as a last resort, since it may then seem to name the line before."""
     free = columns + 1
     for mark in reversed(marks):
         line = math.floor(mark.x * columns / span + 1e-6)

@@ -1,8 +1,8 @@
-"""Colours and glyphs of terms, states and causes; each means the same on every pane.
+"""Colours and glyphs of Raft terms, node states and failure causes. A role is the name of a colour's purpose.
 
-A colour means one thing: green success, amber a warning, red a failure or time without writes, blue and violet one
-percentile each. Terms have two alternating neutral shades, with their number beside them. Neighbouring colours also
-differ for people with deuteranopia or protanopia, and nothing is shown by colour alone.
+Green means success, amber a warning, red a failure or write downtime, blue and violet one percentile each. Terms
+alternate between two neutral shades. Neighbouring colours also differ for people with deuteranopia or protanopia, and
+nothing is shown by colour alone.
 """
 
 from __future__ import annotations
@@ -30,7 +30,6 @@ STATE_GLYPHS: dict[NodeState, str] = {
     NodeState.NOT_CONFMAN: "≠",
     NodeState.WRONG: "!",
 }
-"""One cell each; shown before the state's word."""
 
 LANE_GLYPHS: dict[NodeState, str] = {
     NodeState.UNKNOWN: "·",
@@ -49,7 +48,6 @@ LANE_GLYPHS: dict[NodeState, str] = {
     NodeState.NOT_CONFMAN: "≠",
     NodeState.WRONG: "!",
 }
-"""What fills a node's lane on the timeline."""
 
 CAUSE_GLYPHS: dict[Cause, str] = {
     Cause.REFUSED: "×",
@@ -66,7 +64,6 @@ CAUSE_GLYPHS: dict[Cause, str] = {
     Cause.ERROR_STATUS: "§",
     Cause.OTHER: "?",
 }
-"""What failed requests are drawn with."""
 
 CAUSE_ROLES: dict[Cause, str] = {
     cause: cause.value
@@ -77,13 +74,11 @@ CAUSE_ROLES: dict[Cause, str] = {
 """Colour by cause. Only causes typical of a cluster in trouble have their own: further reds would look the same."""
 
 FAULT_GLYPH = "⚑"
-"""Something was done to a node."""
 MENDED_GLYPH = "⚐"
-"""And undone: resumed, healed, restarted."""
 
 
 def term_color(term: int | None, dark: bool = True) -> str:
-    """A term's shade as ``#rrggbb``: even terms one, odd terms the other; a third for no term."""
+    """Return a term's shade as ``#rrggbb``: one for even terms, one for odd terms, a third for no term."""
     if term is None:
         return "#8a8f98" if dark else "#6b7078"
     colors = _TERMS_DARK if dark else _TERMS_LIGHT
@@ -91,17 +86,17 @@ def term_color(term: int | None, dark: bool = True) -> str:
 
 
 def term_role(term: int | None) -> str:
-    """The role for a term's colour. There are only as many roles as colours, however many terms there are."""
+    """Return the colour role of a Raft term. There are only as many roles as shades."""
     return "term -" if term is None else f"term {term % len(_TERMS_DARK)}"
 
 
 def member_role(place: int) -> str:
-    """The role of a member's line, by its place in the member table."""
+    """Return the colour role of a member's line, by its index in the member table."""
     return f"member-{place % 5}"
 
 
 def role_colors(dark: bool = True) -> dict[str, str]:
-    """The colours of the graphs' parts by role, as ``#rrggbb``, for dark and light backgrounds."""
+    """Return each role's colour as ``#rrggbb``, for a dark or a light background."""
     if dark:
         return {
             "axis": "#5f6773",

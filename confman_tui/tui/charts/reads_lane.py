@@ -1,4 +1,4 @@
-"""The timeline's lane of reads: fresh, stale (with the age of the value) or refused. Pure, no screen."""
+"""The timeline's lane of reads: fresh, stale (with the age of the value) or refused."""
 
 from __future__ import annotations
 
@@ -10,8 +10,7 @@ FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH = "▁", "▓", "×"
 
 
 def reads_lane(grid: Grid, reads: ReadStore) -> tuple[list[str], list[str]]:
-    """The lane's cells and their roles. In each cell, a stale read outweighs any fresh ones. Refused is a cell in which
-    no node answered; which ones did not, the nodes' own lanes say."""
+    """Return the lane's cells and their colour roles. Stale outweighs fresh; refused means no node responded."""
     cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
     stale: list[int] = []
     for cell, seen in enumerate(reads.spread(grid.start, grid.cell_s, grid.cells)):

@@ -1,9 +1,6 @@
-"""The process that draws graphs: reads specs from standard input and writes their rows to standard output.
-
-It is a separate process because drawing in the screen's process would hold up the load, which runs on a thread there.
-It ends when its standard input is closed, so it never outlives the program, and it runs at low priority, to leave the
-CPU to the load.
-"""
+"""The process that draws graphs: reads specs from standard input and writes their rows to standard output. Drawing in
+the TUI's process would delay the load, which runs on a thread there. The renderer runs at low priority and ends when
+its standard input is closed, so it never outlives the program."""
 
 from __future__ import annotations
 
@@ -17,12 +14,11 @@ from confman_tui.core.child_process.pipes import incoming, send
 from confman_tui.tui.charts.spec import DrawGraph, GraphDrawn, GraphNotDrawn, GraphSpec
 
 NICE = 10
-"""Added to the niceness: where load, nodes and graphs share few cores, a drawing takes some milliseconds longer instead
-of a dozen requests. (19 would be too much: a drawing could take half a second.)"""
+"""Added niceness, so that on few cores graphs wait rather than requests. At 19, a graph could take 0.5 s."""
 
 
 def serve(source: int, sink: int) -> None:
-    """Answer the requests that come from the descriptor ``source`` until it ends."""
+    """Draw each graph requested on the descriptor ``source`` and write it to ``sink``, until ``source`` ends."""
     from confman_tui.tui.charts.drawing import draw
 
     # only now: on a busy machine that import would take half a minute
@@ -39,7 +35,6 @@ def serve(source: int, sink: int) -> None:
 
 
 def main() -> None:
-    """The process's life."""
     end_with_program()
     with contextlib.suppress(BrokenPipeError, KeyboardInterrupt):
         serve(STDIN, keep_output_for_messages())

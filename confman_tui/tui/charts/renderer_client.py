@@ -1,4 +1,4 @@
-"""The screen's side of the renderer: asks for graphs without ever waiting, on the thread of a running asyncio loop."""
+"""The TUI's client of the renderer process: requests graphs without blocking, on a running asyncio loop."""
 
 from __future__ import annotations
 
@@ -18,10 +18,8 @@ MODULE = "confman_tui.tui.charts.renderer"
 Answer = Callable[[Rows], None]
 
 RESTART_S = 3.0
-"""Seconds between two starts of the renderer, at least."""
 PATIENCE_S = 30.0
-"""A renderer that has not answered for this long is considered stuck and replaced. Its start alone can take 10 s
-on a full machine."""
+"""A renderer that is silent for this long is replaced. Its start alone can take 10 s on a busy machine."""
 
 
 @dataclass(slots=True)
@@ -32,7 +30,7 @@ class _Request:
     spec: GraphSpec
     answer: Answer
     deaths: int = 0
-    """How many renderers died while drawing it."""
+    """How many renderers died while drawing this graph."""
 
 
 @dataclass(slots=True)
@@ -43,7 +41,7 @@ class _Child:
 
 @dataclass(slots=True)
 class _Together:
-    """Answers that are held back until all of them have come."""
+    """Drawn graphs that are buffered until all of them have arrived."""
 
     then: Callable[[], None]
     timer: asyncio.TimerHandle
@@ -56,10 +54,7 @@ class ChartRenderer:
     def __init__(
         self, on_notice: Callable[[str], None] | None = None, command: list[str] | None = None, nap: float = RESTART_S
     ) -> None:
-        """``on_notice`` gets one plain sentence when the renderer had to be restarted or can't run.
-
-        ``command`` replaces the renderer's command line (tests); ``nap`` the seconds between two starts.
-        """
+        """Set up the client. ``on_notice`` gets a sentence when the renderer is restarted or can't run."""
         self._on_notice = on_notice
         self._command = command
         self._nap = nap
@@ -75,24 +70,18 @@ class ChartRenderer:
         self._closed = False
         self._deaths = 0
         self.starts = 0
-        """How many times a renderer was started."""
 
     @property
     def pid(self) -> int | None:
-        """The child's process id while it runs."""
         return None if self._child is None else self._child.process.pid
 
     @property
     def idle(self) -> bool:
-        """Whether no request is in progress or waiting."""
         return not self._sent and not self._waiting
 
     def request(self, key: str, spec: GraphSpec, answer: Answer, *, deaths: int = 0) -> None:
-        """Request a graph; ``answer`` gets its rows later, on this loop.
-
-        ``key`` names the widget. A later request with the same key replaces a waiting one, but not the one in progress.
-        ``deaths``: how many renderers died while drawing it.
-        """
+        """Request a graph for the widget ``key``; ``on_drawn`` gets its rows later, on this loop. ``deaths`` is how
+        many renderers have died while drawing this graph."""
         if self._closed:
             return
         request = self._waiting[key] = _Request(key, spec, answer, deaths)
@@ -108,13 +97,11 @@ class ChartRenderer:
             self._watch_answers()
 
     def _request_waiting(self) -> None:
-        """Send the waiting requests whose turn has come."""
         for waiting in list(self._waiting.values()):
             self.request(waiting.key, waiting.spec, waiting.answer, deaths=waiting.deaths)
 
     def together(self, then: Callable[[], None], within_s: float) -> None:
-        """Deliver all expected answers together, when the last one has come or after ``within_s`` seconds, and then
-        call ``then``; at once if none is expected. Needs a running loop."""
+        """Deliver all pending graphs at once, when the last arrives or after ``within_s``; then call ``then``."""
         self._release()
         if self._closed or self.idle:
             then()
@@ -123,7 +110,6 @@ class ChartRenderer:
         self._together = _Together(then, timer)
 
     def _release(self) -> None:
-        """End `together`: deliver the answers held back."""
         if (kept := self._take_together()) is not None:
             for request, rows in kept.held:
                 request.answer(rows)
@@ -136,7 +122,7 @@ class ChartRenderer:
         return kept
 
     def forget(self, key: str) -> None:
-        """Stop answering this widget."""
+        """Drop this widget's waiting request, and discard its graph in progress."""
         self._waiting.pop(key, None)
         for request, _rows in self._together.held if self._together is not None else ():
             if request.key == key:
@@ -161,7 +147,7 @@ class ChartRenderer:
         self._drop_child()
 
     def _spawn_later(self) -> None:
-        """Start a child now, or as soon as the last start is long enough ago."""
+        """Start a child now, or once the restart gap has passed."""
         # A renderer that keeps dying is only retried now and then.
         nap = self._nap * 2 ** min(self._deaths, 4)
         left = self._last_start + nap - time.monotonic()
@@ -220,7 +206,7 @@ class ChartRenderer:
             self._watch = self._loop.call_later(PATIENCE_S, self._lost)
 
     def _lost(self) -> None:
-        """The child ended or is stuck: send the requests in progress to a new one, except those that killed two."""
+        """Resend the requests in progress to a new child, except requests that have already killed two."""
         self._drop_child()
         for number in sorted(self._sent):
             request = self._sent[number]
@@ -250,4 +236,4 @@ class ChartRenderer:
 
 
 def _nobody(rows: Rows) -> None:
-    """Drops the answer to a request that its widget no longer needs."""
+    """Ignore the rows of a cancelled request."""

@@ -14,15 +14,13 @@ from confman_tui.tui.charts.ticks import headroom
 LEFT = 5
 """Width of the value labels and the axis: constant, so that the picture does not shift sideways."""
 LABELS_FROM = 46
-"""Least width of a graph that names its series at the right edge."""
 LegendItem = tuple[str, str, str]
-"""(glyph, word, role)."""
+"""(glyph, text, colour role)."""
 _HEAVY = ("p50", "p99", "after", "good", *map(member_role, range(5)))
-"""Roles whose lines stand out, also without colour."""
 
 
 def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
-    """The graph in this many cells. Its x axis is in its own unit if it begins at 0, else in shares of its length."""
+    """Return the graph's spec at this size. x is in its own unit if the axis starts at 0, else from 0 to 1."""
     x, rows = graph.x, max(height - 2, 1)
     spec = GraphSpec(width, height, x.high if x.low == 0 else 1.0, 0.0, 1.0)
     fit_axis(spec, graph.y)
@@ -45,19 +43,17 @@ def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
 
 
 def legend_of(graph: Graph) -> tuple[LegendItem, ...]:
-    """The lines with a name, each with a glyph that looks like it."""
+    """Return a legend item for each named line, with a glyph that resembles the line."""
     glyphs = {"area": "█", "bars": "█", "dots": "•"}
     named = [line for line in graph.lines if line.name]
     return tuple((glyphs.get(one.kind, "▄" if one.role in _HEAVY else "⠤"), one.name, one.role) for one in named)
 
 
 def columns_of(spec: GraphSpec) -> int:
-    """Cells between the labels at its left and at its right."""
     return max(spec.width - LEFT - max((len(text) for _, text, _ in spec.right), default=0), 4)
 
 
 def fit_axis(spec: GraphSpec, y: Axis) -> None:
-    """Give a spec this y axis, with a row for marks above it."""
     rows = max(spec.height - 2, 1)
     ticks = y.ticks(max(rows // 2, 2) if y.log else min(max(rows // 2, 2), 6))
     counted = y.unit in (Unit.PER_SECOND, Unit.NUMBER) and y.high >= 1
@@ -90,7 +86,7 @@ def _layers(line: Line, x: Axis, spec: GraphSpec) -> Iterator[Layer]:
 
 
 def _bars(xs: Sequence[float], ys: Sequence[float], spec: GraphSpec) -> tuple[list[float], list[float]]:
-    """A column in each half cell that a bar covers; the lowest still shows as one dot."""
+    """Return a vertical stroke for each half cell that a bar covers; the lowest bar still shows as one dot."""
     half, dot = spec.x_end / columns_of(spec) / 2, spec.y_high / max(spec.height - 2, 1) / 4
     found: tuple[list[float], list[float]] = ([], [])
     for left, right, top in zip(xs[::2], xs[1::2], ys[1::2], strict=True):
@@ -101,7 +97,7 @@ def _bars(xs: Sequence[float], ys: Sequence[float], spec: GraphSpec) -> tuple[li
 
 
 def _labels(lines: Sequence[Line], spec: GraphSpec, rows: int) -> list[tuple[float, str, str]]:
-    """(y, text, role): the last word of each line's name beside its last point, each in a row of its own."""
+    """Return (y, text, role) labels: the last word of each line's name, near its end, one per row."""
     y = Axis(spec.y_low, spec.y_high, log=True)
     ends = [(max(filter(None, line.points))[1], line) for line in reversed(lines)]
     ends = sorted(ends, key=lambda end: -end[0])[-rows:]

@@ -9,12 +9,9 @@ _BLOCKS = "▁▂▃▄▅▆▇█"
 
 
 def sparkline(values: Sequence[float | None], width: int, ceiling: float | None = None, floor: float = 0.5e-3) -> str:
-    """The last ``width`` values as blocks, oldest left, padded with spaces on the left; ``·`` stands for None.
-
-    The height grows with the logarithm of the value, from ``floor`` (lowest block) to ``ceiling``, so that a hiccup of
-    twenty times the usual shows without flattening the rest. Without a ceiling it is the greatest value shown, but at
-    least twenty times the floor, so that noise does not look like a mountain.
-    """
+    """Return the last ``width`` values as blocks, right-aligned, with ``·`` for None. Heights are logarithmic from
+    ``floor`` to ``ceiling``, so that a spike does not flatten the rest. The ceiling defaults to the largest value, and
+    is at least twenty times the floor, so that noise stays flat."""
     shown = list(values)[-width:] if width > 0 else []
     known = [value for value in shown if value is not None]
     top = max(ceiling if ceiling is not None else max(known, default=0.0), floor * 20)

@@ -1,4 +1,4 @@
-"""The description of a graph, and the messages between the screen and the renderer."""
+"""The description of a graph, and the messages between the TUI and the renderer process."""
 
 from __future__ import annotations
 
@@ -8,29 +8,26 @@ from typing import Literal
 import msgspec
 
 BAND_LABEL = "band bold reverse"
-"""The role of a band's length inside it."""
+"""The colour role of the label inside a band."""
 
 LayerKind = Literal["area", "line", "points", "columns"]
 
 
 class Layer(msgspec.Struct, array_like=True):
-    """One set of points, drawn in one way."""
+    """One series of a graph's points, and how it is drawn."""
 
     kind: LayerKind
-    """``area``: filled down to the bottom; ``line``: connected; ``points``: a glyph each; ``columns``: pairs of points,
-    each pair a vertical bar of glyphs."""
+    """``area``: filled; ``line``: connected; ``points``: a glyph each; ``columns``: a bar per pair of points."""
     role: str
-    """Names its colour (`palette.role_colors`)."""
     runs: list[tuple[list[float], list[float]]]
     """(xs, ys) of each stretch without a gap; x in seconds from the axis' start, y in the axis' unit."""
     glyph: str = ""
     """One cell; empty: Braille dots or, for areas and heavy lines, half blocks."""
     heavy: bool = False
-    """A line in half blocks, so that it stands out."""
 
 
 class Mark(msgspec.Struct, array_like=True):
-    """A vertical line with a short text at its top, or, without a line, the text alone."""
+    """A vertical line on a graph with a label at its top, or the label alone."""
 
     x: float
     label: str
@@ -44,15 +41,14 @@ class Band(msgspec.Struct, array_like=True):
     """A filled period without a leader or without successful writes."""
 
     start: float
-    """x; may lie before the axis."""
+    """An x value; may lie before the axis."""
     end: float
     label: str = ""
     """Shown in the middle where it fits; must not contain a blank."""
 
 
 def band_cells(start: float, end: float, x_end: float, columns: int) -> tuple[int, int]:
-    """(first, after the last) column of a band in a picture of this width. The number of columns depends only on the
-    band's length, not on its position, so that it does not flicker while time scrolls."""
+    """Return (first, one past the last) column of a band. The width ignores the position, so it can't flicker."""
     per_cell = x_end / columns
     first = math.floor(start / per_cell + 1e-6)
     after = first + max(round((end - start) / per_cell), 1)
@@ -60,20 +56,18 @@ def band_cells(start: float, end: float, x_end: float, columns: int) -> tuple[in
 
 
 def label_start(mark: Mark, x_end: float, columns: int) -> int:
-    """The column in which a mark's label begins: beside its line, or so that it ends before that where there is no room
-    to its right."""
+    """Return the first column of a mark's label: right of its line or, without room there, left of it."""
     start = math.floor((mark.x + (x_end / columns if mark.line else 0)) * columns / x_end + 1e-6)
     return start if start + len(mark.label) <= columns else max(start - 1 - len(mark.label), 0)
 
 
 class GraphSpec(msgspec.Struct):
-    """One graph. Colours are left to the widget that shows it: the answer names roles only."""
+    """One graph to draw. It names colour roles only: the widget chooses the colours."""
 
     width: int
     height: int
-    """Cells, axes and labels included."""
+    """In cells, including axes and labels."""
     x_end: float
-    """The x axis runs from 0 to this."""
     y_low: float
     y_high: float
     log: bool = False
@@ -84,12 +78,12 @@ class GraphSpec(msgspec.Struct):
     """(y, text, role) of labels at the right edge."""
     bands: list[Band] = []
     left_out: list[tuple[float, float]] = []
-    """(from, to) in x, drawn dotted: figures that do not count."""
+    """(from, to) x ranges that are drawn dotted because their metrics don't count, such as a warm-up."""
     layers: list[Layer] = []
     marks: list[Mark] = []
 
     def roles(self) -> list[str]:
-        """Every role in it, in a fixed order: the answer's style numbers count along it."""
+        """Return the graph's colour roles in a fixed order; the rows' style numbers are indexes into this list."""
         names = ["axis", "text", "band", BAND_LABEL, "dim"]
         names += [layer.role for layer in self.layers]
         names += [role for _, _, role in self.right]
@@ -102,22 +96,22 @@ Rows = list[list[str | int]]
 
 
 class DrawGraph(msgspec.Struct, frozen=True):
-    """To the renderer."""
+    """A request to the renderer."""
 
     id: int
     graph: msgspec.Raw
-    """A `GraphSpec`, encoded separately, so that an unreadable one is answered like one that can't be drawn."""
+    """A `GraphSpec`, encoded separately, so that an unreadable spec gets a `GraphNotDrawn` response."""
 
 
 class GraphDrawn(msgspec.Struct, frozen=True, tag=True):
-    """The renderer's answer."""
+    """The renderer's response with a drawn graph."""
 
     id: int
     rows: Rows
 
 
 class GraphNotDrawn(msgspec.Struct, frozen=True, tag=True):
-    """The renderer's answer to a graph that it could not draw."""
+    """The renderer's response for a graph that it could not draw."""
 
     id: int
     error: str

@@ -1,7 +1,5 @@
-"""Turns rows of text and style numbers into Textual's strips, and finds what changed between two pictures.
-
-Textual rewrites whole regions; reporting only the changed spans keeps the terminal's traffic small.
-"""
+"""Turns rows of text and style numbers into Textual's strips, and finds the cells that changed. Textual rewrites whole
+regions; reporting only the changed spans keeps the terminal's traffic small."""
 
 from __future__ import annotations
 
@@ -22,14 +20,12 @@ _BLOCK = 8
 
 
 def to_strip(row: Row, styles: Sequence[Style], width: int) -> Strip:
-    """One row as a strip, with each number's style."""
     segments = [Segment(str(row[i]), styles[int(row[i + 1])]) for i in range(0, len(row), 2)]
     return Strip(segments, width)
 
 
 def row_of(cells: Sequence[str], styles: Sequence[int], solid: int | None = None) -> list[str | int]:
-    """Cells and the style number of each as a row; blanks join the run before them, unless that is in the ``solid``
-    style, in which a blank is not blank."""
+    """Return cells and their styles as a row. Spaces keep the preceding style, unless that is ``solid``."""
     row: list[str | int] = []
     begin = 0
     current: int | None = None
@@ -45,7 +41,7 @@ def row_of(cells: Sequence[str], styles: Sequence[int], solid: int | None = None
 
 
 def changed_spans(old: Row, new: Row) -> Iterator[tuple[int, int]]:
-    """(from, to) of the cells that look different, near ones joined."""
+    """Return (from, to) of the cells that look different, joining spans that are close together."""
     if old == new:
         return
     (before, styles_before), (after, styles) = _cells(old), _cells(new)
@@ -73,7 +69,7 @@ def changed_spans(old: Row, new: Row) -> Iterator[tuple[int, int]]:
 
 
 def _cells(row: Row) -> tuple[str, str]:
-    """The characters of a row, and for each a character that stands for its style."""
+    """Return a row's characters, and a string with one character per cell that encodes its style."""
     texts = [str(text) for text in row[::2]]
     return "".join(texts), "".join([chr(int(style)) * len(text) for text, style in zip(texts, row[1::2], strict=True)])
 
@@ -90,15 +86,13 @@ class Picture:
         return len(self._strips)
 
     def line(self, y: int) -> Strip | None:
-        """The strip of a line; None where there is none."""
         return self._strips[y] if 0 <= y < len(self._strips) else None
 
     def clear(self) -> None:
-        """Forget all lines."""
         self._rows, self._strips, self._styles = [], [], ()
 
     def update(self, rows: Sequence[Row], styles: Sequence[Style], width: int) -> list[Region] | None:
-        """Take new rows; gives the regions that changed, or None when all of it did."""
+        """Store new rows; return the regions that changed, or None if everything did."""
         same = list(styles[: len(self._styles)]) == list(self._styles)
         if not same or len(rows) != len(self._rows):
             self._rows, self._styles = list(rows), styles

@@ -1,4 +1,4 @@
-"""Round ticks, and scales that do not jump: pure arithmetic."""
+"""Round tick values, and axis scales that do not jump between redraws."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ _TIME_STEPS = (1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600)
 
 
 def linear_top(highest: float, most: int) -> tuple[float, float]:
-    """(top, step) of an axis from zero that holds ``highest``, with at most ``most`` + 1 ticks."""
+    """Return (top, step) of an axis from zero that covers ``highest`` in at most ``max_steps`` steps."""
     wanted = max(highest, 1.0)
     step = max(nice_step(wanted, max(most, 1)), 1.0)
     return math.ceil(wanted / step - 1e-9) * step, step
 
 
 def headroom(rows: int) -> float:
-    """How much longer an axis is than what it has to hold, so that marks have the top row to themselves."""
+    """Return the factor by which an axis is extended, so that marks have the top row to themselves."""
     return rows / (rows - 1) if rows >= 6 else 1.0
 
 
 def time_step(span: float, columns: int, room: int = 9) -> int:
-    """Seconds between the ticks of a time axis, so that each has at least ``room`` columns."""
+    """Return the seconds between the ticks of a time axis, so that each tick has at least ``room`` columns."""
     for step in _TIME_STEPS:
         if step >= span:
             break
@@ -38,16 +38,14 @@ class LinearScale:
     """The top of an axis from zero that grows at once and shrinks late, so that it does not jump each second."""
 
     patience_s: float = 8.0
-    """How long a smaller top must suffice before the axis shrinks, in seconds."""
     top: float = 0.0
     _small_since: float | None = None
 
     def forget(self) -> None:
-        """Something else will be shown: fit the next top to that alone."""
         self.top, self._small_since = 0.0, None
 
     def fit(self, highest: float, most: int, now: float) -> float:
-        """The top to draw with at this moment, when the highest value shown is ``highest``."""
+        """Return the axis' top to draw with now, given the highest visible value."""
         wanted, _ = linear_top(highest, most)
         if wanted >= self.top or self.top == 0:
             self.top, self._small_since = wanted, None
@@ -70,12 +68,11 @@ class LogScale:
     _wide_since: float | None = None
 
     def forget(self) -> None:
-        """Something else will be shown: fit the next ends to that alone."""
         self.low = self.high = 0.0
         self._wide_since = None
 
     def fit(self, lowest: float, highest: float, now: float) -> tuple[float, float]:
-        """The ends to draw with at this moment."""
+        """Return the axis' (low, high) to draw with now."""
         wanted = Axis.around((lowest, highest))
         low, high = wanted.low, wanted.high
         if self.high == 0:

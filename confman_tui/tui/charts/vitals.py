@@ -1,4 +1,4 @@
-"""Graphs of commit rate, replication lag, WAL fsync time and database size. No screen, no plotext."""
+"""Graphs of commit rate, replication lag, WAL fsync time and database size."""
 
 from __future__ import annotations
 
@@ -18,16 +18,15 @@ from confman_tui.tui.history.history import History
 
 @dataclass(frozen=True, slots=True)
 class Vital:
-    """What one graph shows."""
+    """One cluster health metric that has a graph."""
 
     title: str
     values: Callable[[ClusterHealth], Mapping[str, float | None]]
-    """By member name; a value of the whole cluster has an empty name."""
     reported: Callable[[ClusterHealth], bool]
-    """Whether the system has such values."""
+    """Returns whether the system reports this metric."""
     empty_text: str = "no data in this period"
     least_top: float = 1.0
-    """The axis goes up to this at least, so that noise stays flat."""
+    """The axis reaches at least this value, so that noise stays flat."""
 
 
 VITALS = (
@@ -61,7 +60,6 @@ class VitalPlot(TimePlot):
         self._scale = LinearScale()
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        """The graph to draw; None if there is no value in this period."""
         self.seconds = bucket_seconds(axis.span)
         series: dict[str, list[Point | None]] = {}
         samples = history.assessments.between(axis.start, min(axis.end, axis.now))

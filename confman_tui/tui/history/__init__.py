@@ -1,1 +1,1 @@
-"""What the screen remembers of the last hour, with bounded memory: samples, node states, acknowledged writes, marks."""
+"""The data behind the timeline and the graphs, with bounded memory: samples, node states, writes and reads."""

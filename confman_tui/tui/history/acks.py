@@ -1,7 +1,4 @@
-"""Acknowledged writes over time, with bounded memory: old counts are merged, not dropped.
-
-All times are seconds since the epoch on the program's steady clock.
-"""
+"""Counts acknowledged writes by epoch time, with bounded memory: old counts are merged, not dropped."""
 
 from __future__ import annotations
 
@@ -9,12 +6,11 @@ import math
 from array import array
 
 SLOT_S = 0.05
-"""Length of the slots in which acknowledgements are counted, in seconds."""
 _SLOTS = round(1 / SLOT_S)
 
 
 class AckStore:
-    """Acknowledged writes: in slots of 50 ms for the last 15 minutes, by the second before, by ten seconds at last."""
+    """Acknowledged writes: in 50 ms slots for the last 15 minutes, then by the second, then by ten seconds."""
 
     FINE = 900
     SECONDS = 7_200
@@ -26,7 +22,6 @@ class AckStore:
         self._tens: dict[int, int] = {}
 
     def add(self, start: float, count: int) -> None:
-        """Count acknowledgements in the slot that starts then."""
         slot = round(start / SLOT_S)
         second, index = divmod(slot, _SLOTS)
         slots = self._slots.get(second)
@@ -47,24 +42,19 @@ class AckStore:
                 del self._tens[ten]
 
     def copy(self) -> AckStore:
-        """An independent copy, for a held view."""
         kept = AckStore()
         kept._slots = {second: slots[:] for second, slots in self._slots.items()}
         kept._seconds, kept._tens = dict(self._seconds), dict(self._tens)
         return kept
 
     def total(self) -> int:
-        """All acknowledgements that are still kept."""
         return sum(map(sum, self._slots.values())) + sum(self._seconds.values()) + sum(self._tens.values())
 
     def __len__(self) -> int:
         return len(self._slots) + len(self._seconds) + len(self._tens)
 
     def spread(self, start: float, width: float, cells: int) -> list[float]:
-        """Acknowledgements per cell of ``width`` seconds from ``start`` on.
-
-        A slot that crosses a cell's edge is split in proportion, so that equal rates give equal heights.
-        """
+        """Return the count in each cell of ``width`` seconds from ``start``, splitting slots at cell edges."""
         counts = [0.0] * cells
         end = start + cells * width
         by_second = width >= 1.0
@@ -86,7 +76,6 @@ class AckStore:
 
 
 def _share(cells: list[float], at: float, length: float, count: float) -> None:
-    """Add ``count``, spread evenly over ``length`` cells from position ``at``."""
     first = math.floor(at)
     if at + length <= first + 1:
         if 0 <= first < len(cells):

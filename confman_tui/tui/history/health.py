@@ -8,20 +8,19 @@ from copy import copy
 from confman_tui.cluster.health.model import ClusterHealth
 
 RECENT = 900
-"""Assessments kept one by one: about 15 minutes."""
+"""How many assessments are all retained: about 15 minutes."""
 OLDER, OLDER_EVERY_S = 2880, 30.0
-"""Before those, a day of samples."""
+"""Before the recent assessments, one is retained every 30 s, for a day."""
 
 
 class HealthStore:
-    """Takes assessments in order."""
+    """The cluster's health assessments, added in time order and thinned out with age."""
 
     def __init__(self) -> None:
         self._recent: deque[ClusterHealth] = deque()
         self._older: deque[ClusterHealth] = deque(maxlen=OLDER)
 
     def add(self, health: ClusterHealth) -> None:
-        """Keep the newest assessment."""
         self._recent.append(health)
         if len(self._recent) > RECENT:
             oldest = self._recent.popleft()
@@ -30,15 +29,12 @@ class HealthStore:
 
     @property
     def latest(self) -> ClusterHealth | None:
-        """None before the first."""
         return self._recent[-1] if self._recent else None
 
     def between(self, start: float, end: float) -> list[ClusterHealth]:
-        """Those of this period, in order."""
         return [health for tier in (self._older, self._recent) for health in tier if start <= health.at <= end]
 
     def copy(self) -> HealthStore:
-        """An independent copy."""
         kept = copy(self)
         kept._recent, kept._older = self._recent.copy(), self._older.copy()
         return kept

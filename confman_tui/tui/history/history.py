@@ -1,8 +1,5 @@
-"""What the screen remembers, by time and with bounded memory: the account, samples, acknowledged writes and polls.
-
-No clock, no screen: everything comes in as the session's events, in their order. All times are seconds since the epoch
-on the program's steady clock. The files of a run keep every sample; here, old ones are merged.
-"""
+"""Records the session's events for the timeline and the graphs, with bounded memory. Times are epoch seconds on the
+program's steady clock. A run's files have every sample; here, old ones are merged."""
 
 from __future__ import annotations
 
@@ -24,7 +21,7 @@ from confman_tui.tui.history.reads import ReadStore
 from confman_tui.tui.history.samples import SampleStore, merge_buckets
 
 HEALTH_S = 600
-"""For how many seconds each node's slowest poll is kept."""
+"""For how many seconds each node's slowest poll is retained."""
 
 
 @dataclass(slots=True)
@@ -32,28 +29,25 @@ class _Health:
     """The slowest poll of each second, for one node."""
 
     done: deque[tuple[int, float | None]]
-    """(second, its slowest poll)."""
     second: int = 0
     worst: float | None = None
     unanswered: bool = False
 
 
 class History:
-    """The memory behind the timeline and the graphs."""
+    """The data behind the timeline and the graphs."""
 
     def __init__(self) -> None:
         self.nodes: tuple[str, ...] = ()
-        """Base URLs in the configured order."""
         self.first: float | None = None
-        """The first moment with any data."""
+        """The time of the earliest data."""
         self.account = Account()
-        """What happened to the cluster, as tables and reports tell it."""
+        """Roles, faults, elections and outages, as tables and reports show them."""
         self._samples = SampleStore()
         self._acks = AckStore()
         self.reads = ReadStore()
-        """What the readers of registers saw."""
+        """The results of the read check."""
         self.metrics = MetricsHistory()
-        """What the nodes report of themselves."""
         self.streaming = (False, False)
         """Whether the latest run has watchers, and whether it has leases."""
         self.assessments = HealthStore()
@@ -61,7 +55,6 @@ class History:
         self._scenarios: deque[ScenarioSpan] = deque(maxlen=MOST_KEPT)
 
     def apply(self, event: events.Event) -> None:
-        """Record one event; those that the history does not show are ignored."""
         self.account.take(event)
         match event:
             case events.ConfigurationChanged() if event.nodes:
@@ -92,14 +85,13 @@ class History:
                 self._scenario_ended(event)
 
     def copy(self) -> History:
-        """An independent copy, for a held view."""
         kept = copy(self)
         for name in ("account", "_samples", "_acks", "reads", "metrics", "assessments", "_scenarios"):
             setattr(kept, name, getattr(self, name).copy())
         kept._health = {node: replace(health, done=health.done.copy()) for node, health in self._health.items()}
         return kept
 
-    # What comes in
+    # Recording
 
     def _note_start(self, at: float) -> None:
         if self.first is None or at < self.first:
@@ -137,35 +129,33 @@ class History:
             if ended > span.start:
                 self._scenarios.append(ScenarioSpan(span.name, span.start, ended))
 
-    # What is asked
+    # Queries
 
     def health(self, node: str) -> tuple[float | None, ...]:
-        """The slowest poll of each of the last 60 whole seconds, in seconds; None where it did not answer."""
+        """Return the slowest poll, in seconds, of each of the last 60 seconds; None where a poll got no response."""
         health = self._health.get(node)
         return tuple(worst for _, worst in list(health.done)[-60:]) if health is not None else ()
 
     def health_seconds(self, node: str, start: float, end: float) -> list[tuple[float, float]]:
-        """(second, slowest poll in seconds) of the seconds within this stretch in which the node answered."""
+        """Return (second, slowest poll in seconds) for each second of this period in which the node responded."""
         health = self._health.get(node)
         if health is None:
             return []
         return [(float(at), worst) for at, worst in health.done if worst is not None and start <= at < end]
 
     def samples(self, start: float, end: float, seconds: float = 1.0) -> list[SecondsBucket]:
-        """The samples within this period, merged into buckets of at least ``seconds`` seconds."""
+        """Return the samples of this period, merged into buckets of at least ``seconds`` seconds."""
         found = self._samples.between(start, end)
         return found if seconds <= 1.0 else merge_buckets(found, seconds)
 
     def acks(self, start: float, width: float, cells: int) -> list[float]:
-        """Acknowledged writes per cell of ``width`` seconds."""
         return self._acks.spread(start, width, cells)
 
     def scenarios(self, start: float, end: float) -> tuple[ScenarioSpan, ...]:
-        """Scenarios that touch this stretch."""
         return tuple(span for span in self._scenarios if span.start < end and (span.end is None or span.end > start))
 
     def warmups(self, start: float, end: float, now: float) -> list[tuple[float, float]]:
-        """(start, end) of the warm-ups that touch this stretch, as far as they have passed."""
+        """Return (start, end) of the warm-ups that overlap this period, up to ``now``."""
         return [
             (span.start, min(now, span.end))
             for span in self.scenarios(start, end)
@@ -173,7 +163,7 @@ class History:
         ]
 
     def moment(self, at: float, now: float) -> Moment:
-        """The state of everything at that moment, as far as known."""
+        """Return the state of cluster and load at the time ``at``, as far as it is known."""
         roles = self.account.roles
         # Between two polls, the last one still applies.
         known = roles.known_until is not None and at <= roles.known_until + 1.0

@@ -1,7 +1,4 @@
-"""The plain values that the history returns: periods and single moments.
-
-All times are seconds since the epoch on the program's steady clock.
-"""
+"""The periods and moments that `History` returns. Times are epoch seconds on the program's steady clock."""
 
 from __future__ import annotations
 
@@ -13,7 +10,7 @@ from confman_tui.results.model import Outage
 from confman_tui.results.seconds_bucket import SecondsBucket
 
 WARMUP = "warm-up"
-"""Name of a scenario's span during its warm-up, when figures do not count yet."""
+"""The name of a scenario's span during its warm-up, when metrics do not count yet."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,23 +20,20 @@ class ScenarioSpan:
     name: str
     start: float
     end: float | None
-    """None while it runs."""
 
 
 @dataclass(frozen=True, slots=True)
 class Moment:
-    """The state of everything at one moment."""
+    """The state of cluster and load at one moment, for the timeline's cursor."""
 
     at: float
     leader: str | None
     term: int | None
     states: dict[str, NodeState]
-    """By node, in the configured order; nodes not yet known are left out."""
     acks_per_s: float
-    """Acknowledged writes in the second around it."""
+    """Acknowledged writes in the second around the moment."""
     bucket: SecondsBucket | None
-    """The sample that covers it, if a scenario ran."""
+    """The sample that covers the moment, if a scenario ran."""
     outage: Outage | None
-    """The period without writes that covers it."""
     faults: tuple[Fault, ...]
-    """What was done to nodes within half a second of it."""
+    """The faults within half a second of the moment."""

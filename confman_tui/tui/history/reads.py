@@ -14,12 +14,12 @@ MOST_STALE = 2_000
 
 @dataclass(frozen=True, slots=True)
 class ReadsSeen:
-    """Reads of one stretch of time."""
+    """The numbers of fresh, stale and refused reads in one period."""
 
     fresh: float = 0.0
     stale: float = 0.0
     refused: float = 0.0
-    """Without an answer, or from a node that does not serve."""
+    """Reads without a response, or sent to a node that does not serve."""
 
 
 class ReadStore:
@@ -27,12 +27,10 @@ class ReadStore:
 
     def __init__(self) -> None:
         self.any = False
-        """Whether registers were ever read."""
         self._stores = tuple(AckStore() for _ in range(3))
         self._stale: deque[StaleRead] = deque(maxlen=MOST_STALE)
 
     def add(self, event: RegistersRead) -> None:
-        """Add the latest reads."""
         self.any = True
         for start, *counts in event.counts:
             for store, count in zip(self._stores, counts, strict=True):
@@ -42,7 +40,6 @@ class ReadStore:
             self._stale.append(event.oldest)
 
     def copy(self) -> ReadStore:
-        """An independent copy, for a held view."""
         kept = ReadStore()
         kept.any = self.any
         kept._stores = tuple(store.copy() for store in self._stores)
@@ -50,14 +47,13 @@ class ReadStore:
         return kept
 
     def spread(self, start: float, width: float, cells: int) -> list[ReadsSeen]:
-        """Reads per cell of ``width`` seconds from ``start`` on."""
+        """Return the reads in each cell of ``width`` seconds from ``start``."""
         found = [store.spread(start, width, cells) for store in self._stores]
         return [ReadsSeen(*counts) for counts in zip(*found, strict=True)]
 
     def stale(self, start: float, end: float) -> list[StaleRead]:
-        """The stale reads that are known one by one, within this period: the oldest values of each half second."""
+        """Return this period's individually recorded stale reads: the stalest of each half second."""
         return [one for one in self._stale if start <= one.at < end]
 
     def oldest(self, start: float, end: float) -> StaleRead | None:
-        """The stale read with the oldest value within this period."""
         return max(self.stale(start, end), key=lambda stale: stale.age_s or 0.0, default=None)

@@ -1,8 +1,4 @@
-"""The samples of all scenarios, with bounded memory: old ones are merged, not dropped, so that sums and peaks stay
-true.
-
-All times are seconds since the epoch on the program's steady clock.
-"""
+"""The samples of all scenarios, with bounded memory: old ones are merged, so that sums and peaks stay true."""
 
 from __future__ import annotations
 
@@ -14,10 +10,7 @@ from confman_tui.results.seconds_bucket import SecondsBucket
 
 
 def merge_buckets(buckets: list[SecondsBucket], seconds: float) -> list[SecondsBucket]:
-    """Merge neighbours that start within the same ``seconds``, counted from the epoch, and belong to one scenario.
-
-    Counting from the epoch keeps a bucket's content the same while the axis moves over it.
-    """
+    """Merge a scenario's buckets into slots of ``seconds``, aligned to the epoch so that scrolling is stable."""
     merged: list[SecondsBucket] = []
     slot: tuple[int, str] | None = None
     for bucket in buckets:
@@ -34,16 +27,16 @@ class SampleStore:
     """The samples of all scenarios: by the second for the last 15 minutes, coarser before."""
 
     FINE = 900
-    """Seconds kept one by one."""
+    """How many one-second buckets are retained."""
     TIERS = ((5.0, 1_500), (30.0, 3_000))
-    """Older ones: (seconds per bucket, most buckets kept): two hours, then a day."""
+    """(seconds per bucket, maximum buckets) for older samples: two hours, then a day."""
 
     def __init__(self) -> None:
         self._fine: deque[SecondsBucket] = deque()
         self._older: list[list[SecondsBucket]] = [[] for _ in self.TIERS]
 
     def add(self, bucket: SecondsBucket) -> None:
-        """Take the next bucket; samples come in order."""
+        """Append a bucket; buckets must come in time order."""
         self._fine.append(bucket)
         if len(self._fine) > self.FINE + 60:
             chunk = [self._fine.popleft() for _ in range(60)]
@@ -60,7 +53,6 @@ class SampleStore:
                 self._age(tier + 1, oldest)
 
     def copy(self) -> SampleStore:
-        """An independent copy, for a held view."""
         kept = SampleStore()
         kept._fine = self._fine.copy()
         kept._older = [list(tier) for tier in self._older]
@@ -75,7 +67,6 @@ class SampleStore:
         return len(self._fine) + sum(map(len, self._older))
 
     def between(self, start: float, end: float) -> list[SecondsBucket]:
-        """The buckets that touch this stretch, in order."""
         found: list[SecondsBucket] = []
         for bucket in reversed(self._fine):
             if bucket.end <= start:

@@ -1,1 +1,1 @@
-"""The kept runs: their table, a single run, and two runs compared."""
+"""The run history in the TUI: the table of saved runs, a single run, and two runs compared."""

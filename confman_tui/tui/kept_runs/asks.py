@@ -1,4 +1,4 @@
-"""Dialogs about kept runs: a run's label, and the confirmation before runs are removed."""
+"""The dialogs that label a saved run and confirm deleting runs."""
 
 from __future__ import annotations
 
@@ -14,13 +14,11 @@ from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.text import clean
 
 MOST = 80
-"""Characters of a label."""
 _MOST_NAMED = 6
-"""Most runs that the confirmation names."""
 
 
 class LabelDialog(AskDialog[str]):
-    """Gives the label; empty: none."""
+    """Asks for a run's label; an empty result removes the label."""
 
     YES = "label it"
 
@@ -45,7 +43,7 @@ class LabelDialog(AskDialog[str]):
 
 
 def removal(chosen: Sequence[RunRow], rows: Sequence[RunRow]) -> ConfirmDialog:
-    """Asks whether to remove these runs. ``rows``: all runs, to find their steps among them."""
+    """Return the dialog that confirms deleting the chosen runs. ``rows`` are all runs, to count their steps."""
     ids = [row.id for row in chosen]
     named = [*ids[:_MOST_NAMED], *([f"and {len(ids) - _MOST_NAMED} more"] if len(ids) > _MOST_NAMED else [])]
     steps = sum(row.manifest is not None and row.manifest.parent in ids and row.id not in ids for row in rows)

@@ -27,11 +27,10 @@ from confman_tui.tui.screens.sheet import Sheet, said
 from confman_tui.tui.text import clean
 
 MOST_BARS = 6
-"""Elections shown of each run."""
 
 
 class ComparisonDialog(Sheet):
-    """Reads no files: gets everything it shows."""
+    """Shows the comparison of two runs, which the caller has already loaded."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("o", "report", "Report", show=False)]
 
@@ -45,7 +44,6 @@ class ComparisonDialog(Sheet):
 
     @property
     def reading_keys(self) -> str:
-        """The keys in the frame."""
         return "o report · ↑ ↓ scroll · c copy · esc close"
 
     def compose(self) -> ComposeResult:
@@ -55,7 +53,6 @@ class ComparisonDialog(Sheet):
             yield Static(id="rest", markup=False)
 
     def action_report(self) -> None:
-        """Write the report of both."""
         self._report(self._runs.chosen)
 
     def show(self) -> None:
@@ -76,7 +73,7 @@ class ComparisonDialog(Sheet):
 
 
 def _elections_of(runs: Sequence[OpenedRun]) -> list[tuple[Election, dict[str, str]]]:
-    """The elections of these runs, each with the nodes' names; of a drill, those of the rounds that could be judged."""
+    """Return the runs' elections, each with the nodes' names; of a drill, only the conclusive rounds'."""
     found = []
     for run in runs:
         names = {node: clean(name, 40) for node, name in short_names(run.stored.manifest.cluster.nodes).items()}

@@ -1,4 +1,4 @@
-"""A kept run over time, for lanes and graphs: its events are fed to the same history as a live run's."""
+"""Rebuilds a saved run's timeline and graphs by feeding its events to the same `History` as a live run's."""
 
 from __future__ import annotations
 
@@ -16,23 +16,17 @@ from confman_tui.tui.history.history import History
 
 @dataclass(frozen=True, slots=True)
 class Course:
-    """The data of lanes and graphs."""
+    """The data of a saved run's timeline and graphs."""
 
     history: History = field(default_factory=History)
     span: tuple[float, float] | None = None
     """(start, end) of the run, its warm-up included; None if unknown."""
     problem: str = ""
-    """Why some of it is missing, one sentence; empty if it is complete."""
+    """A sentence that says why data is missing; empty if the data is complete."""
 
 
 def course(stored: StoredRun, result: ScenarioResult | None, stop: Stop) -> Course:
-    """Read the run's events. To be called on another thread: a hundred thousand events take seconds.
-
-    Args:
-        stored: the run.
-        result: its figures, where there are some.
-        stop: set when the result is no longer needed.
-    """
+    """Read the run's events, until ``stop`` is set. Call this on a thread: 100,000 events take seconds."""
     try:
         reader = EventsReader(stored.path(EVENTS))
         history, span = _fed(reader, stop)
@@ -49,7 +43,7 @@ def course(stored: StoredRun, result: ScenarioResult | None, stop: Stop) -> Cour
 
 
 def _fed(reader: EventsReader, stop: Stop) -> tuple[History, tuple[float, float] | None]:
-    """The history made from all events, and the period of the run."""
+    """Return the history built from all events, and the run's (start, end) if known."""
     history = History()
     start: float | None = None
     end: float | None = None

@@ -1,4 +1,4 @@
-"""The screen of kept runs: their table, and the actions on them."""
+"""The run history screen: the table of saved runs, and the actions on them."""
 
 from __future__ import annotations
 
@@ -38,18 +38,16 @@ Done = TypeVar("Done")
 
 @dataclass(frozen=True, slots=True)
 class Host:
-    """What the screen of kept runs needs from the app."""
+    """What the run history screen needs from the app."""
 
     say: Callable[[str, SeverityLevel], None]
-    """Shows a short note."""
     why_not_now: Callable[[], str | None]
-    """Why kept runs can't be read now; None if they can."""
+    """Returns why saved runs can't be read now, or None if they can."""
     replay: Callable[[StoredRun], None]
-    """Replays a run."""
 
 
 class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
-    """Fills the screen. Work on the disk runs on other threads, one piece at a time."""
+    """The full-screen table of saved runs. Disk work runs on other threads, one task at a time."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         *keys.bindings(),
@@ -64,14 +62,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._rows: tuple[RunRow, ...] = ()
         self._marked: list[str] = []
         self._opened: set[str] = set()
-        """Ids of the series whose steps are shown."""
         self._order = Order()
         self._filter = ""
         self._reported: tuple[str, ...] = ()
-        """Problems of the store that were already shown."""
         self.table = RunTable(id="runs")
         self._read = False
-        """Whether the runs have been read at least once."""
 
     def compose(self) -> ComposeResult:
         with Vertical(id="runs-box"):
@@ -90,7 +85,6 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
     # -- reading --------------------------------------------------------------------------------------------------
 
     def reload(self) -> None:
-        """Read the list again."""
         self._do(self._reload(), "read")
 
     async def _reload(self) -> None:
@@ -105,7 +99,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._reported = found_now.problems
 
     def _do(self, work: Awaitable[None], group: str) -> None:
-        """Run ``work`` on another thread if that is possible now, and show errors of usage or of the disk as a note."""
+        """Run ``work`` in a Textual worker, and show any error as a toast."""
 
         async def guarded() -> None:
             try:
@@ -121,7 +115,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self.run_worker(guarded(), group=f"runs {group}", exclusive=True, exit_on_error=False)
 
     def _may_read(self) -> bool:
-        """Whether the load allows reading now; if not, shows why."""
+        """Return whether the load allows reading saved runs now; if not, show why."""
         reason = self._host.why_not_now()
         if reason is not None:
             self._host.say(reason, "warning")
@@ -170,11 +164,9 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             )
 
     def on_data_table_row_highlighted(self, event: DataTable.RowHighlighted) -> None:
-        """Show more about the row in the line below the table."""
         self._about()
 
     def on_data_table_row_selected(self, event: DataTable.RowSelected) -> None:
-        """`enter`, or a click on the row under the cursor."""
         event.stop()
         self.action_open()
 
@@ -182,27 +174,25 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._sort(self._order.by(message.title))
 
     async def on_key_bar_pressed(self, message: KeyBar.Pressed) -> None:
-        """A click in the line of keys."""
         message.stop()
         await self.run_action(message.action)
 
     # -- keys -----------------------------------------------------------------------------------------------------
 
     def _chosen(self) -> list[RunRow]:
-        """The marked runs in the table's order or, if none is marked, the one under the cursor."""
+        """Return the marked runs in the table's order or, if none is marked, the run under the cursor."""
         marked = [row for row in self._rows if row.id in self._marked]
         cursor = self.table.at_cursor
         return marked or ([cursor] if cursor is not None else [])
 
     def _stored(self, row: RunRow) -> StoredRun | None:
-        """The run; None if it can't be read, which is shown as a note."""
+        """Return the row's saved run or, if it is unreadable, show a toast and return None."""
         if row.manifest is None:
             self._host.say(row.damage or f"{row.id} can't be read", "error")
             return None
         return StoredRun(row.manifest, self._store.folder / row.id)
 
     def action_open(self) -> None:
-        """Open the run under the cursor."""
         row = self.table.at_cursor
         stored = self._stored(row) if row is not None else None
         if stored is None or not self._may_read():
@@ -216,7 +206,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._do(work(), "open")
 
     def action_steps(self, show: bool | None = None) -> None:
-        """Show or hide the steps of the series under the cursor; None: the opposite of now."""
+        """Show or hide the steps of the series under the cursor; None toggles."""
         row = self.table.at_cursor
         if row is None or not (row.steps or row.series):
             return
@@ -226,7 +216,6 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._show(however_far=True, cursor=row.id if is_open else series)
 
     def action_check(self) -> None:
-        """Check the run under the cursor again."""
         row = self.table.at_cursor
         stored = self._stored(row) if row is not None else None
         if stored is None or not self._may_read():
@@ -239,7 +228,6 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._do(work(), "open")
 
     def action_mark(self) -> None:
-        """Mark or unmark the run, and move to the next row."""
         row = self.table.at_cursor
         if row is None or self._stored(row) is None:
             return
@@ -252,7 +240,6 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._frame()
 
     def action_compare(self) -> None:
-        """Compare the two marked runs, or the only marked one with the one under the cursor."""
         chosen = [row for row in self._rows if row.id in self._marked]
         cursor = self.table.at_cursor
         if len(chosen) == 1 and cursor is not None and cursor.id != chosen[0].id:
@@ -274,7 +261,6 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._do(work(), "compare")
 
     def action_label(self) -> None:
-        """Ask for the run's label."""
         row = self.table.at_cursor
         stored = self._stored(row) if row is not None else None
         if stored is None:
@@ -290,7 +276,6 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self.app.push_screen(LabelDialog(stored.id, stored.manifest.label), on_chosen)
 
     def action_delete(self) -> None:
-        """Remove the chosen runs after a confirmation."""
         chosen = self._chosen()
         if not chosen or any(self._stored(row) is None for row in chosen):
             return
@@ -303,14 +288,12 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self.app.push_screen(removal(chosen, self._rows), on_chosen)
 
     async def _change(self, change: Callable[[], object]) -> None:
-        """Change something on the disk, and then read the list again."""
         try:
             await on_thread(change, "saved runs")
         finally:
             await self._reload()
 
     def action_report(self) -> None:
-        """Write the report of the chosen runs."""
         stored = [self._stored(row) for row in reversed(self._chosen())]
         runs = tuple(run for run in stored if run is not None)
         if runs and len(runs) == len(stored):
@@ -327,29 +310,24 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._do(work(), "report")
 
     def action_replay(self) -> None:
-        """Replay the run under the cursor."""
         row = self.table.at_cursor
         stored = self._stored(row) if row is not None else None
         if stored is not None:
             self._host.replay(stored)
 
     def action_help(self) -> None:
-        """Show the keys."""
         self.app.push_screen(HelpDialog(lambda action: keys.RUNS.shown_key(action, {}), keys.RUNS))
 
     def action_filter(self) -> None:
-        """Open the filter."""
         field = self.query_one("#runs-filter", Input)
         field.display = True
         field.focus()
 
     def on_input_changed(self, event: Input.Changed) -> None:
-        """Filter the table with each letter typed."""
         self._filter = event.value
         self._show()
 
     def on_input_submitted(self) -> None:
-        """Return to the filtered table."""
         self._end_filter()
 
     def _end_filter(self) -> None:
@@ -357,13 +335,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self.table.focus()
 
     def action_sort(self) -> None:
-        """Sort by the next column."""
         titles = [column.title for column in COLUMNS]
         following = titles[(titles.index(self._order.title) + 1) % len(titles)]
         self._sort(self._order.by(following))
 
     def action_reverse(self) -> None:
-        """Sort the other way round."""
         self._sort(Order(self._order.title, not self._order.reverse))
 
     def _sort(self, order: Order) -> None:
@@ -371,7 +347,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._show()
 
     def action_close(self) -> None:
-        """Clear the filter or, without one, close."""
+        """Clear the filter or, if there is none, close the screen."""
         field = self.query_one("#runs-filter", Input)
         if self._filter or field.has_focus:
             field.value = self._filter = ""
@@ -381,5 +357,4 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             self.dismiss(None)
 
     def action_leave(self) -> None:
-        """Close."""
         self.dismiss(None)

@@ -1,4 +1,4 @@
-"""The keys of the screen of kept runs: for its bindings, its key bar, its help, and clicks."""
+"""The keys of the run history screen, for its bindings, key bar and help."""
 
 from __future__ import annotations
 
@@ -31,14 +31,13 @@ RUNS = KeyTable(
 
 
 def bindings() -> list[Binding]:
-    """The screen's bindings. `enter` and the arrows belong to the table."""
+    """Return the screen's bindings, except `enter` and the arrows, which belong to the table."""
     return [
         Binding(one.key, one.command, one.label, show=False) for one in RUNS.actions if one.id not in ("open", "steps")
     ]
 
 
 def hints(filtered: bool, has_series: bool = False) -> tuple[KeyHint, ...]:
-    """The text of the key bar."""
     return tuple(
         KeyHint(
             display(one.key),

@@ -1,4 +1,4 @@
-"""Saved runs as rows of a table: texts, order and filter. Pure: manifests in, plain values out."""
+"""Saved runs as table rows: cell texts, columns, sort order and filter."""
 
 from __future__ import annotations
 
@@ -18,55 +18,51 @@ from confman_tui.tui.text import clean, fit
 
 
 class Mood(StrEnum):
-    """How a run ended, with its glyph."""
+    """The glyph that shows how a saved run ended."""
 
     GOOD = "✓"
     BROKEN = "✗"
     """Lost, diverged or phantom writes, or no request that succeeded."""
     DOUBTFUL = "▲"
-    """Its figures are less reliable."""
+    """Passed with warnings, or inconclusive."""
     STOPPED = "■"
-    """Stopped before its planned end."""
     OVER_LIMIT = "↑"
     """A trial of a capacity search whose rate was too high."""
     PART = "◌"
-    """Not recorded to its end: it is still in progress, or the program was killed."""
+    """Incomplete: still in progress, or the program was killed."""
     DAMAGED = "!"
-    """Its folder can't be read."""
+    """The run's folder can't be read."""
     NEWER = "?"
-    """A newer version of the program wrote it."""
+    """Written by a newer version of the program."""
 
 
 _BROKEN = ("invalid", "no success", "writes wrong", "failed")
 _DOUBTFUL = ("generator-bound", "not judged")
-"""The words of `Figures.verdict` for a bad result."""
 
 
 @dataclass(frozen=True, slots=True)
 class RunRow:
-    """One line of the table."""
+    """One saved run in the table."""
 
     id: str
     manifest: Manifest | None
     """None: the folder is damaged."""
     damage: str = ""
-    """Why it can't be read, one sentence."""
+    """A sentence that says why the folder can't be read."""
     under_way: bool = False
-    """Whether the program that writes it is still running."""
     steps: int = 0
-    """How many steps the row of a series opens into."""
+    """For a series, the number of steps that the row expands into."""
     is_open: bool = False
     series: Manifest | None = None
-    """The opened series below which this step is shown."""
+    """For a step, the expanded series that it belongs to."""
 
     @property
     def started(self) -> float:
-        """When it began; unknown for a damaged folder, which sorts last."""
+        """The start time; minus infinity for a damaged folder, which sorts last."""
         return self.manifest.started if self.manifest is not None else float("-inf")
 
     @property
     def mood(self) -> Mood:
-        """How it ended."""
         manifest = self.manifest
         if manifest is None:
             return Mood.DAMAGED
@@ -78,7 +74,7 @@ class RunRow:
 
     @property
     def verdict(self) -> str:
-        """Its state in a few words."""
+        """The run's outcome in a few words."""
         words: dict[Mood, str] = {
             Mood.DAMAGED: "damaged",
             Mood.NEWER: "newer version",
@@ -93,7 +89,6 @@ class RunRow:
 
 
 def verdict_mood(manifest: Manifest) -> Mood:
-    """How a complete run ended."""
     figures = manifest.figures
     if figures.state:
         marked = Mood.STOPPED if manifest.stopped_early else Mood.DOUBTFUL
@@ -109,25 +104,22 @@ def verdict_mood(manifest: Manifest) -> Mood:
 
 @dataclass(frozen=True, slots=True)
 class Column:
-    """One column; the highest rank goes first when the table is too narrow."""
+    """One column of the table. The highest rank is dropped first when the table is too narrow."""
 
     title: str
     width: int
     rank: int
     text: Callable[[RunRow, int], str]
-    """The cell's text for a width."""
     order: Callable[[RunRow], float | str]
-    """The value to sort by; `_NEVER` or empty: not known."""
+    """Returns `_NO_VALUE` or an empty string if the value is unknown."""
     left: bool = False
     up: bool = False
-    """Whether sorting starts with the least value."""
 
 
 _NEVER = float("-inf")
 
 
 _WHEN = {19: "%Y-%m-%d %H:%M:%S", 14: "%m-%d %H:%M:%S", 0: "%m-%d %H:%M"}
-"""Forms of a moment, by the cells that each needs."""
 
 
 def _when(row: RunRow, width: int) -> str:
@@ -178,7 +170,6 @@ def _figure(title: str, width: int, rank: int) -> Column:
 
 
 MARK_WIDTH = 3
-"""Cells for the user's mark and the glyph of how a run ended."""
 COLUMNS: tuple[Column, ...] = (
     Column("when", 19, 0, _when, lambda row: row.started, left=True),
     Column("label", 18, 8, _label, lambda row: _label(row, 200).casefold(), left=True, up=True),
@@ -190,14 +181,13 @@ COLUMNS: tuple[Column, ...] = (
 )
 BY_TITLE = {column.title: column for column in COLUMNS}
 _TEXTS = ("label", "verdict", "scenario", "cluster")
-"""The columns whose width depends on the runs, in the order in which they get spare room."""
 _NARROW = {"when": 11, "label": 10, "scenario": 15, "cluster": 8, "verdict": 12}
-"""Least width of a column; below that, columns are left out."""
+"""A column is dropped rather than made narrower than this."""
 
 
 def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[Column, int]]:
-    """The columns that fit into ``width`` cells, with their widths. Texts are shortened first, then columns are left
-    out, and room that is left over goes to the texts. No text column is wider than ``rows`` need."""
+    """Return the columns that fit, with their widths. Texts are shortened first, then columns dropped; spare room goes
+    to the text columns, as far as ``rows`` need it."""
     widths = {column.title: column.width for column in COLUMNS}
     for title in _TEXTS if rows else ():
         column = BY_TITLE[title]
@@ -226,20 +216,20 @@ def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[Column, i
 
 @dataclass(frozen=True, slots=True)
 class Order:
-    """The order of the table."""
+    """The column by which the table is sorted, and the direction."""
 
     title: str = "when"
     reverse: bool = True
-    """Whether the greatest comes first."""
+    """Whether the greatest value comes first."""
 
     def by(self, title: str) -> Order:
-        """The order by this column; reversed if it is already in force."""
+        """Return the order by this column, reversed if the table is already sorted by it."""
         if title == self.title:
             return Order(title, not self.reverse)
         return Order(title, not BY_TITLE[title].up)
 
     def sorted(self, rows: Sequence[RunRow]) -> list[RunRow]:
-        """The rows in this order. Equal ones are sorted newest first; those without a value come last."""
+        """Return the rows in this order, ties newest first, and rows without a value last."""
         order = BY_TITLE[self.title].order
         newest = sorted(rows, key=lambda row: row.started, reverse=True)
         known = [row for row in newest if order(row) not in (_NEVER, "")]
@@ -247,7 +237,6 @@ class Order:
 
     @property
     def words(self) -> str:
-        """For the table's frame."""
         if self.title == "when":
             return "newest first" if self.reverse else "oldest first"
         text = BY_TITLE[self.title].up
@@ -256,14 +245,13 @@ class Order:
 
 
 def found(rows: Sequence[RunRow], text: str) -> list[RunRow]:
-    """The rows that contain each word of ``text`` in their id, label, scenario, kind, tier, verdict, branch or
-    commit."""
+    """Return the rows that contain every word of ``text`` in their ID, label, scenario, verdict or metadata."""
     words = text.casefold().split()
     return [row for row in rows if all(word in _searched(row) for word in words)] if words else list(rows)
 
 
 def with_steps_folded(rows: Sequence[RunRow], opened: Collection[str]) -> list[RunRow]:
-    """Return the rows with one for each series, followed by its steps in order if its id is in ``opened``."""
+    """Return the rows with each series collapsed into one row, or followed by its steps if it is in ``opened``."""
     by_id, folded = {row.id: row for row in rows}, folded_steps(row.manifest for row in rows if row.manifest)
     hidden = {step.id for steps in folded.values() for step in steps}
     shown = []
@@ -284,7 +272,7 @@ def _searched(row: RunRow) -> str:
 
 
 def about(row: RunRow) -> str:
-    """Details of a run that the table has no column for, in one line."""
+    """Return one line with the details of a run that have no column."""
     run = row.manifest
     if run is None:
         return clean(row.damage or f"{row.id} can't be read", 400)

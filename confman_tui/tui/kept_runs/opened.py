@@ -1,5 +1,4 @@
-"""Dialogs of one kept run: a scenario's details and graphs, a drill's rounds or a series' curves, with the same widgets
-as for live runs."""
+"""The dialogs of one saved scenario, watch, drill or series, built from the live dialogs' widgets."""
 
 from __future__ import annotations
 
@@ -46,22 +45,19 @@ from confman_tui.tui.widgets.stream_graphs import LeaseGraph, WatchGraph
 from confman_tui.tui.widgets.timeline import ClusterTimeline
 
 MOST_CARDS = 20
-"""Of a watch's elections, the latest are shown; its report has all."""
+"""A watch's dialog shows only the latest elections; its report has all."""
 
 
 @dataclass(frozen=True, slots=True)
 class Doing:
-    """The actions of an opened run."""
+    """The callbacks that write a report of saved runs and replay a run."""
 
     report: Callable[[tuple[StoredRun, ...]], None]
-    """Write the report of these runs."""
     replay: Callable[[StoredRun], None]
-    """Replay the run."""
 
 
 class OpenedDialog(Dialog[None]):
-    """The keys for report and replay, which all kinds of opened runs share. In each subclass it comes after the live
-    run's dialog, since Textual takes the styles of the first base class."""
+    """Adds the report and replay keys to a saved run's dialog. List it last: Textual styles by the first base."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("o", "report", "Report", show=False),
@@ -72,20 +68,17 @@ class OpenedDialog(Dialog[None]):
 
     @property
     def reading_keys(self) -> str:
-        """The keys in the frame."""
         return "p replay · o report · ↑ ↓ · c copy · esc close"
 
     def action_report(self) -> None:
-        """Write the report."""
         self.doing.report((self.kept.stored,))
 
     def action_replay(self) -> None:
-        """Replay the run."""
         self.doing.replay(self.kept.stored)
 
 
 class OpenedScenario(DetailsDialog, OpenedDialog):
-    """A scenario: lanes and graphs over time, and its figures."""
+    """The dialog of a saved scenario: its timeline, graphs and metrics."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("plus,equals_sign", "zoom(True)", "Zoom in", show=False),
@@ -128,11 +121,9 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         self._stop.set()
 
     def on_cluster_timeline_view_changed(self) -> None:
-        """The user zoomed or scrolled in the lanes."""
         self._draw()
 
     def action_zoom(self, closer: bool) -> None:
-        """Show less or more time."""
         if self._window.zoom_in() if closer else self._window.zoom_out():
             self._draw()
 
@@ -147,7 +138,6 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         return left, [*right, listing.kept_table(stored)]
 
     async def _read(self) -> None:
-        """Show the run over time, after reading it on another thread."""
         found = await on_thread(lambda: course(self.kept.stored, self.kept.result, self._stop), "saved run")
         self.course = found
         if (health := found.history.assessments.latest) is not None:
@@ -181,7 +171,7 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
 
 
 class OpenedWatch(OpenedScenario):
-    """A watch: its lanes, its elections, and the members' health."""
+    """The dialog of a saved `watch` session: its timeline, its elections, and the members' health."""
 
     def on_mount(self) -> None:
         for graph in self._graphs:
@@ -201,7 +191,7 @@ class OpenedWatch(OpenedScenario):
 
 
 class OpenedDrill(RoundsDialog, OpenedDialog):
-    """A drill."""
+    """The dialog of a saved drill."""
 
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, doing: Doing) -> None:
         assert run.drill is not None
@@ -212,7 +202,7 @@ class OpenedDrill(RoundsDialog, OpenedDialog):
 
 
 class OpenedSeries(SeriesDialog, OpenedDialog):
-    """A series or sweep."""
+    """The dialog of a saved series or sweep."""
 
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, doing: Doing) -> None:
         assert run.series is not None
@@ -223,7 +213,6 @@ class OpenedSeries(SeriesDialog, OpenedDialog):
 
 
 def dialog_for(run: OpenedRun, renderer: ChartRenderer, doing: Doing) -> OpenedDialog:
-    """The dialog for this kind of run."""
     if run.drill is not None:
         return OpenedDrill(run, renderer, doing)
     if run.series is not None:
@@ -232,21 +221,18 @@ def dialog_for(run: OpenedRun, renderer: ChartRenderer, doing: Doing) -> OpenedD
 
 
 def title_of(run: Manifest) -> str:
-    """A run's name in a frame: its scenario, when, and its label."""
     when = f"{datetime.fromtimestamp(run.started):%Y-%m-%d %H:%M:%S}"
     label = f" · {run.label}" if run.label else ""
     return clean(f"{run.scenario or run.kind} · {when}{label}", 100)
 
 
 def state_of(run: OpenedRun) -> UiState:
-    """A screen state that contains only this run."""
     state = initial(CATALOGUE)
     state.names = {node: clean(name, 40) for node, name in short_names(run.stored.manifest.cluster.nodes).items()}
     return state
 
 
 def row_of(run: OpenedRun) -> Row:
-    """The table row from which the details are made."""
     manifest = run.stored.manifest
     known = next((one for one in CATALOGUE if one.name == manifest.of_scenario), DRILL)
     row = Row(replace(known, name=clean(manifest.scenario or manifest.kind, 60)))

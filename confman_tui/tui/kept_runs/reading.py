@@ -1,5 +1,4 @@
-"""Reads kept runs for the screen. All of this reads files and may take a while, so it is called on another thread
-(`confman_tui.tui.on_thread`), never on the screen's."""
+"""Loads, compares and reports saved runs. These functions read files, so call them through `on_thread`."""
 
 from __future__ import annotations
 
@@ -17,12 +16,10 @@ from confman_tui.tui.kept_runs.listing import RunRow
 
 @dataclass(frozen=True, slots=True)
 class Listing:
-    """All kept runs as they are now."""
+    """The table rows of all saved runs."""
 
     rows: tuple[RunRow, ...]
-    """Newest first; damaged ones last."""
     problems: tuple[str, ...] = ()
-    """Problems that concern no single run, one sentence each."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,19 +29,14 @@ class ComparedRuns:
     comparison: RunComparison
     old: tuple[OpenedRun, ...]
     new: tuple[OpenedRun, ...]
-    """The runs of each side, oldest first."""
     chosen: tuple[StoredRun, StoredRun]
     """The two runs that the user marked, the older first."""
 
 
 def listing(store: RunStore) -> Listing:
-    """All kept runs.
-
-    Raises:
-        ResultsError: the folder can't be read.
-    """
+    """Return all saved runs. Raises `ResultsError` if their folder can't be read."""
     if not store.output_dir.exists():
-        return Listing(())  # no run was kept yet
+        return Listing(())  # no run was saved yet
     manifests = store.runs()
     rows = [RunRow(one.id, one, under_way=not one.complete and is_under_way(one)) for one in manifests]
     rows += [RunRow(id, None, problem) for id, problem in store.damaged.items()]
@@ -52,7 +44,7 @@ def listing(store: RunStore) -> Listing:
 
 
 def opened(stored: StoredRun) -> OpenedRun:
-    """The figures of a run. Files that can't be read are listed as problems, and the rest is shown."""
+    """Load a run's results. Unreadable files are listed as problems, and the rest is returned."""
     run = open_run(stored)
     outcome = run.result.outcome if run.result else None
     # decoded here, which also caches it for the graph
@@ -62,13 +54,9 @@ def opened(stored: StoredRun) -> OpenedRun:
 
 
 def compared(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
-    """Compare two runs; the comparison itself says whether they are comparable. Runs with the same label or from the
-    same ``--repeat`` count as repeats.
-
-    Raises:
-        UsageError: a drill and a scenario, the same run twice, or a run without figures.
-        ResultsError: the files of one are damaged.
-    """
+    """Compare two runs, comparable or not. Runs with the same label or of the same ``--repeat`` count as repeats.
+    Raises `UsageError` for a drill against a scenario, the same run twice or a run without results, and `ResultsError`
+    for damaged files."""
     before, after = _repeats(store, old, new), _repeats(store, new, old)
     comparison = compare_runs(before, after, anyway=True)
     earlier, later = (tuple(opened(run) for run in side) for side in (before, after))
@@ -76,7 +64,7 @@ def compared(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
 
 
 def _repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
-    """The run and its repeats, without runs of the other side."""
+    """Return the run and its repeats, without runs of the other side."""
     mine, theirs = run.manifest, other.manifest
     if mine.label and mine.label != theirs.label:
         alike = (mine.kind, mine.scenario, mine.tier)
@@ -93,11 +81,7 @@ def _repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredR
 
 
 def report(store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> Path:
-    """Write a report on these runs or, if it is given, on their comparison; returns its path.
-
-    Raises:
-        ResultsError: it can't be written.
-    """
+    """Write a report of the runs, or of their comparison, and return its path. May raise `ResultsError`."""
     # imported here, so that only reports wait for it
     from confman_tui.results.reports.writing import HTML, comparison_page, save, write_report
 

@@ -1,5 +1,4 @@
-"""Replays a kept run from within the screen: ``confman-tui replay`` runs as a child process and gets the terminal until
-it ends."""
+"""Replays a saved run from the TUI: a ``confman-tui replay`` child process takes over the terminal."""
 
 from __future__ import annotations
 
@@ -15,20 +14,15 @@ from confman_tui.core.child_process.start import environment
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
 
 _ENDS_WITHIN_S = 2.0
-"""How long a replay may take to end after it was asked to."""
 
 
 def command(run: str, output_dir: Path) -> list[str]:
-    """The command that replays this run. It needs no API key, and gets none (`environment`)."""
+    """Return the command that replays this run. A replay needs no API key, and gets none (`environment`)."""
     return [sys.executable, "-P", "-m", "confman_tui", "replay", run, "--output-dir", str(output_dir)]
 
 
 async def replay(app: App[int], words: Sequence[str]) -> str:
-    """Give the terminal to this command until it ends; the session continues in the background.
-
-    Returns:
-        Why there was no replay, one sentence; empty if there was.
-    """
+    """Run the replay on the terminal while the session continues; return why it failed, or an empty string."""
     try:
         # the app writes nothing meanwhile: the terminal belongs to the replay
         with app.batch_update(), app.suspend():

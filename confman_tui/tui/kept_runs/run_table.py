@@ -1,4 +1,4 @@
-"""The table of kept runs."""
+"""The widget that lists saved runs."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ from confman_tui.tui.kept_runs.listing import MARK_WIDTH, Column, Mood, Order, R
 CHUNK = 60
 """Rows added at a time: Textual measures every cell of a new row, which takes a second for two thousand rows."""
 _AHEAD = 20
-"""How many rows are added in advance below the cursor or the screen's edge."""
+"""How many rows are added in advance below the cursor or the visible area."""
 _BETWEEN_S = 0.002
-"""Seconds between two parts, so that Textual can measure one before the next."""
+"""The pause between two chunks, so that Textual can measure one before the next."""
 MARK = "●"
 _ARROWS = {True: "▼", False: "▲"}
 
@@ -54,12 +54,10 @@ class RunTable(DataTable[Text]):
 
     @property
     def at_cursor(self) -> RunRow | None:
-        """The run under the cursor."""
         return self._all[self.cursor_row] if 0 <= self.cursor_row < min(self.row_count, len(self._all)) else None
 
     @property
     def shown(self) -> Sequence[RunRow]:
-        """All rows in order, including those not added yet."""
         return self._all
 
     def show(
@@ -71,13 +69,11 @@ class RunTable(DataTable[Text]):
         *,
         however_far: bool = False,
     ) -> None:
-        """Show these rows in this order. The cursor goes to the run ``keep`` if that is among the first rows, or
-        anywhere with ``however_far``; otherwise to the first row."""
+        """Show these rows, with the cursor on the run ``keep`` if in the first chunk or ``follow_far`` is set."""
         self._all, self._marked, self._order = rows, marked, order
         self._lay_out(keep, however_far=however_far)
 
     def mark(self, marked: Sequence[str]) -> None:
-        """Update the marks without rebuilding the rows."""
         before, self._marked = set(self._marked), marked
         look = self._look
         for id_ in before ^ set(marked):
@@ -89,7 +85,6 @@ class RunTable(DataTable[Text]):
         self.app.theme_changed_signal.subscribe(self, lambda _: self._lay_out(self._kept()))
 
     def on_resize(self, event: Resize) -> None:
-        """Choose the columns for the new width."""
         if columns_for(self._room, self._all) != self._columns:
             self._lay_out(self._kept())
 
@@ -99,20 +94,18 @@ class RunTable(DataTable[Text]):
             self.post_message(self.SortAsked(event.column_key.value))
 
     def on_data_table_row_highlighted(self, event: DataTable.RowHighlighted) -> None:
-        """The cursor moved: add the rows ahead of it."""
         self._add_near(event.cursor_row)
 
     def watch_scroll_y(self, old_value: float, new_value: float) -> None:
-        """Add rows after scrolling with the mouse."""
         super().watch_scroll_y(old_value, new_value)
         self._add_near(int(new_value) + self.size.height)
 
     async def action_last(self) -> None:
-        """Go to the last row. Missing rows are added in parts, so that the screen stays responsive."""
+        """Go to the last row, adding missing rows in chunks so that the TUI stays responsive."""
         await self._go_to(len(self._all) - 1)
 
     async def _go_to(self, place: int) -> None:
-        """Add the rows before the last one, and move to it. Meanwhile the table may have changed to fewer rows."""
+        """Add the rows up to index ``place`` and move there, unless the table's rows are replaced meanwhile."""
         rows = self._all
         while self._all is rows and self.row_count <= place < len(rows):
             self._add()
@@ -122,7 +115,6 @@ class RunTable(DataTable[Text]):
 
     @property
     def _room(self) -> int:
-        """Width of a row, without the scrollbar."""
         return max(self.size.width - self.styles.scrollbar_size_vertical, 1)
 
     @property
@@ -183,7 +175,6 @@ class RunTable(DataTable[Text]):
 
 
 def mood_style(mood: Mood, look: Look) -> str:
-    """The style of how a run ended."""
     colours = {
         Mood.GOOD: look.good,
         Mood.BROKEN: f"bold {look.alarm}",
@@ -198,7 +189,7 @@ def mood_style(mood: Mood, look: Look) -> str:
 
 
 def _style(title: str, row: RunRow, look: Look) -> str:
-    """The style of a cell with an important message; empty: as the others."""
+    """Return the style of a cell that should stand out, or an empty string."""
     if title == "verdict" and row.mood is not Mood.GOOD:
         return mood_style(row.mood, look)
     figures = row.manifest.figures if row.manifest is not None else None

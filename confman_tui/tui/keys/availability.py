@@ -1,4 +1,4 @@
-"""Which actions are available now, and for the others one sentence that says why not. Without Textual."""
+"""Decides which actions are available now, and words the reason why the others are not."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from confman_tui.tui.state import DOWN_BY_US, UiState
 from confman_tui.tui.text import clean
 
 LEAST_NODES = 3
-"""Least nodes for a drill: with fewer, no majority is left after the leader is gone."""
+"""With fewer voters, no majority is left once the leader is gone."""
 
 NOT_ALLOWED = (
     "This is not the demo cluster: start with --allow-faults to do this to nodes on this machine, or with --fault-cmd "
@@ -24,29 +24,26 @@ NOT_ALLOWED = (
 
 
 CHANGING = frozenset(action.id for action in ACTIONS if action.section in ("Load", "Elections"))
-"""Actions that do something to a cluster, or are about such runs."""
+"""The load and election actions, which read-only monitoring refuses."""
 
 
 @dataclass(frozen=True, slots=True)
 class Circumstances:
-    """Everything besides the state that decides whether an action is available."""
+    """Everything that decides whether an action is available."""
 
     state: UiState
     held: bool = False
     other_graph: bool = False
-    """Whether there is a graph that is not shown, and could be."""
     table_is_a_page: bool = False
     graphs_shown: bool = True
     log_shown: bool = True
     live: bool = True
-    """Whether the time shown ends at the present."""
     leaving: bool = False
     selected: Row | None = None
-    """The row under the table's cursor, or the one shown in place of the table."""
 
 
 def why_not(action: str, now: Circumstances) -> str | None:
-    """Why ``action`` is not available now, as one sentence for the user; None if it is."""
+    """Return a sentence for the user that says why ``action`` is unavailable now, or None if it is available."""
     state = now.state
     if now.leaving:
         return None if action == "quit" else f"Quitting; {shown_key('quit', state.keys)} quits at once."
@@ -103,8 +100,7 @@ def why_not(action: str, now: Circumstances) -> str | None:
 
 
 def why_no_reading(state: UiState) -> str | None:
-    """Why kept runs can't be read now: reading them would take CPU from the load, which runs in the same interpreter.
-    With workers, there is no such conflict."""
+    """Return why saved runs can't be read now (it would take CPU from load in this process), or None."""
     if not state.loads_here:
         return None
     what = clean(state.running, 40) if state.running else "the load"
@@ -112,7 +108,7 @@ def why_no_reading(state: UiState) -> str | None:
 
 
 def _nothing_listens(state: UiState) -> bool:
-    """Whether every node refused the connection, so that waiting is pointless until a cluster is started."""
+    """Return whether every node refused the connection, so that waiting is pointless."""
     view = state.view
     return view is not None and all(node.state is NodeState.REFUSED for node in view.nodes)
 
@@ -195,18 +191,16 @@ def _why_no_fault(action: str, state: UiState) -> str | None:
 
 
 def _ended(state: UiState) -> bool:
-    """Whether a node's process is gone, for whatever reason: nothing listens on its port."""
     return state.view is not None and any(node.state is NodeState.REFUSED for node in state.view.nodes)
 
 
 def followers(state: UiState) -> tuple[str, ...]:
-    """Nodes that don't lead, in order."""
     view = state.view
     return tuple(node.node for node in view.present if node.node != view.leader) if view else ()
 
 
 def fault_kinds(state: UiState, node: str) -> tuple[FaultKind, ...]:
-    """The faults that make sense for ``node`` in its present state."""
+    """Return the faults that make sense for ``node`` in its present state."""
     last = state.done_to.get(node)
     if last is not None and last.kind is FaultKind.PAUSE:
         return (FaultKind.RESUME, FaultKind.KILL)

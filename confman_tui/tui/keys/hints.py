@@ -12,13 +12,13 @@ from confman_tui.tui.keys.table import ACTIONS, LIVE, RUN, Action, KeyTable, sho
 from confman_tui.tui.node_names import name_of
 
 WhyNot = Callable[[str, Circumstances], str | None]
-"""Why an action is not available now; None if it is."""
+"""Returns why an action is unavailable now, or None if it is available."""
 CHOOSE_RUN = "choose_run"
-"""The action of a click on the keys of all scenarios: it asks which one to run."""
+"""The action of the key bar's entry for all scenarios: it lets the user choose which to run."""
 
 
 def label(action: Action, now: Circumstances) -> str:
-    """The action's words in the present situation."""
+    """Return the action's label in the key bar, which can depend on the context."""
     if action.id == "pause":
         paused = now.state.touched(frozenset({FaultKind.PAUSE}))
         return f"resume {name_of(paused[0], now.state.names)}" if paused else action.label
@@ -48,7 +48,7 @@ class KeyHint:
 def hints(
     now: Circumstances, keymap: Mapping[str, str], table: KeyTable = LIVE, why_not: WhyNot = why_not
 ) -> tuple[KeyHint, ...]:
-    """The entries of the key bar, in order."""
+    """Return the key bar's entries for the available actions, in order."""
     grouped = {action: ids for ids, _ in table.groups for action in ids}
     words = dict(table.groups)
     done: set[tuple[str, ...]] = set()
@@ -76,13 +76,12 @@ def hints(
 
 
 def start_keys(keymap: Mapping[str, str], unsupported: Sequence[str] = ()) -> str:
-    """The keys that start scenarios, as the screen shows them."""
     runs = [action.id for action in ACTIONS if action.id.startswith(RUN)]
     return _joined([shown_key(one, keymap) for one in runs if one.removeprefix(RUN) not in unsupported])
 
 
 def _joined(keys: Sequence[str]) -> str:
-    """``1–6`` for consecutive digits, otherwise all keys."""
+    """Return ``1–6`` for consecutive digits, otherwise all keys."""
     if len(keys) > 2 and all(key.isdigit() and len(key) == 1 for key in keys):
         digits = [int(key) for key in keys]
         if digits == list(range(digits[0], digits[0] + len(digits))):

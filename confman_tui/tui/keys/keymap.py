@@ -1,4 +1,4 @@
-"""Checks the keys of the settings file before the screen starts: a mistyped key would silently do nothing."""
+"""Checks the keys of the settings file before the TUI starts: a mistyped key would silently do nothing."""
 
 from __future__ import annotations
 
@@ -18,14 +18,9 @@ _NAMES = {key.value for key in Keys} | set(KEY_NAME_REPLACEMENTS.values()) | set
 
 
 def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
-    """Check the keys that each action is mapped to. They win over defaults, which may have come with a later version.
-
-    Returns:
-        The same keymap, and an empty text for each action whose default key it gives to another one.
-
-    Raises:
-        UsageError: an action that does not exist, a key that has no such name, or one key for two actions.
-    """
+    """Return the keymap, plus an empty key for each action whose default key the user gave to another action. The
+    user's keys win, since a default may have come with a later version. Raises `UsageError` for an unknown action, an
+    unknown key, or one key for two actions."""
     for action, keys in keymap.items():
         if action not in BY_ID:
             known = ", ".join(sorted(BY_ID))
@@ -51,7 +46,7 @@ def _split(keys: str) -> list[str]:
 
 
 def _normal(key: str) -> str:
-    """``+`` and ``plus`` are one key."""
+    """Return ``plus`` for ``+``, and so on."""
     if len(key) == 1 and not key.isalnum():
         name = unicodedata.name(key, key).lower().replace("-", "_").replace(" ", "_")
         return KEY_NAME_REPLACEMENTS.get(name, name)

@@ -6,10 +6,7 @@ from confman_tui.tui.keys.table import ACTIONS, display
 
 
 def listing() -> str:
-    """The table of actions, as the table ``[keys]`` takes them: id, default key, and what it does.
-
-    An id with a dot is quoted: without quotes, TOML would read it as a nested table.
-    """
+    """Return the table of action IDs, default keys and descriptions. IDs with a dot are quoted, as TOML needs."""
     rows = [(f'"{a.id}"' if "." in a.id else a.id, _key(a.key), a.help) for a in ACTIONS]
     ids, keys = (max(len(row[column]) for row in rows) for column in (0, 1))
     lines = [
@@ -27,6 +24,6 @@ def listing() -> str:
 
 
 def _key(key: str) -> str:
-    """A key by its name in the settings file, and also as it looks where that differs."""
+    """Return a key's name in the settings file, followed by its displayed form if that differs."""
     shown = display(key)
     return key if shown.lower() == key else f"{key} ({shown})"

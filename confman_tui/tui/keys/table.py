@@ -1,9 +1,5 @@
-"""The table of all keys: what each one does, in words. The code of the actions is in `tui/actions`.
-
-A replay has its own table (`confman_tui.tui.replay.keys`), without the keys that would affect a cluster.
-
-Bindings, palette, key bar and help are made from this table.
-"""
+"""The table of all keys, from which bindings, palette, key bar and help are made. The actions' code is in
+`tui/actions`. A replay has its own table, `confman_tui.tui.replay.keys`."""
 
 from __future__ import annotations
 
@@ -15,7 +11,6 @@ from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_KEY, Scenario
 from confman_tui.settings.workload import OperationKind
 
 RUN = "run."
-"""Prefix of the ids that start one scenario."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,13 +22,11 @@ class Action:
     label: str
     """One to three words, for the key bar."""
     help: str
-    """One sentence, for tooltip, palette and help."""
     section: str
-    """Heading in the help."""
     rank: int
     """The key bar drops the highest rank first; 99 never appears in it."""
     dispatched: str = ""
-    """The app's method that Textual dispatches to, with its argument if any, where it differs from the id."""
+    """Textual's action string, with its argument if any, where it differs from the id."""
 
     @property
     def command(self) -> str:
@@ -42,12 +35,10 @@ class Action:
 
 
 def describe_load(scenario: Scenario) -> str:
-    """``10 users, 20 % writes, 30 s``."""
     return f"{scenario.users} user{'s' * (scenario.users != 1)}, {describe_mix(scenario)}, {scenario.duration_s:g} s"
 
 
 def describe_mix(scenario: Scenario) -> str:
-    """``20 % writes``."""
     workload, share = scenario.workload, scenario.write_share
     what = {0.0: "reads", 1.0: "writes"}.get(share, f"{share * 100:.0f} % writes")
     if scenario.name == workload.name:
@@ -129,7 +120,6 @@ GROUPS: tuple[tuple[tuple[str, ...], str], ...] = (
     (("zoom_in", "zoom_out"), "zoom"),
     (("back", "forward"), "time"),
 )
-"""Actions that share one entry of the key bar."""
 
 _DISPLAY = {
     "question_mark": "?",
@@ -147,25 +137,23 @@ _DISPLAY = {
 
 @dataclass(frozen=True)
 class KeyTable:
-    """The actions of one kind of screen."""
+    """The actions of one kind of screen: the dashboard, a replay or the run history."""
 
     actions: tuple[Action, ...]
     groups: tuple[tuple[tuple[str, ...], str], ...]
-    """Ids of actions that share one entry of the key bar, with its words."""
+    """IDs of actions that share one entry of the key bar, with the entry's label."""
 
     @cached_property
     def by_id(self) -> Mapping[str, Action]:
-        """The actions by their ids."""
         return {action.id: action for action in self.actions}
 
     def shown_key(self, action: str, keymap: Mapping[str, str]) -> str:
-        """The key of an action as the screen shows it; empty if this screen does not have the action."""
+        """Return an action's key as it is displayed; empty if this table lacks the action."""
         known = self.by_id.get(action)
         return "" if known is None else display(keymap.get(action, known.key))
 
 
 LIVE = KeyTable(ACTIONS, GROUPS)
-"""The keys of the live screen."""
 
 
 def with_locustfiles(files: Iterable[Scenario], keymap: Mapping[str, str]) -> KeyTable:
@@ -176,12 +164,11 @@ def with_locustfiles(files: Iterable[Scenario], keymap: Mapping[str, str]) -> Ke
 
 
 def binding_ids() -> frozenset[str]:
-    """The ids that the settings file may remap."""
     return frozenset(BY_ID)
 
 
 def display(key: str) -> str:
-    """A key as the screen shows it; of several, the first; a dash for an action without any."""
+    """Return a key as it is displayed: the first of several, or a dash for none."""
     if not key:
         return "–"
     first = key.split(",")[0].strip()
@@ -189,5 +176,5 @@ def display(key: str) -> str:
 
 
 def shown_key(action: str, keymap: Mapping[str, str]) -> str:
-    """The key of an action as the screen shows it; ``keymap`` holds the keys from the settings file."""
+    """Return a dashboard action's key as it is displayed; ``keymap`` is the settings file's."""
     return display(keymap.get(action, BY_ID[action].key))

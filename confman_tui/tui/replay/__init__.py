@@ -1,1 +1,1 @@
-"""Replays a kept run, on the screen or as a terminal recording: the live screen's widgets, fed with recorded events."""
+"""Replays a saved run in the TUI or as a terminal recording, by feeding its events to the live widgets."""

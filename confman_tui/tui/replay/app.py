@@ -1,4 +1,4 @@
-"""The screen of a replay: the live screen's panes and dialogs, with other keys and an adjustable clock."""
+"""The replay app: the live dashboard's panes and dialogs, with other keys and an adjustable clock."""
 
 from __future__ import annotations
 
@@ -26,33 +26,31 @@ from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state import UiState
 
 FEED_S = 0.1
-"""Seconds between two steps of taking in due events."""
 LEAD_S = 2.0
 """A jump to an election stops this long before it, so that its beginning can be seen."""
 SLACK_S = 1.0
-"""Within this time after a jump, the election just jumped to no longer counts as the previous one."""
+"""A jump to the previous election skips one that was jumped to within this time."""
 ANNOUNCED_UP_TO = 4.0
-"""Highest speed at which notes pop up: at higher ones nobody could read them."""
+"""At higher speeds nobody could read toasts."""
 _ANNOUNCED = (NoticeGiven, VerificationEnded, LateWritesFound, GeneratorLimitReached)
 
 
 class RecordedLag(LagMeter):
-    """Gives the recorded screen's lag; the replay's own lag does not matter."""
+    """Reports the recorded TUI's event-loop lag; the replay's own lag does not matter."""
 
     def __init__(self) -> None:
         super().__init__()
         self.seconds = 0.0
 
     def start(self) -> None:
-        """Does nothing: no lag is measured."""
+        """Do nothing: no lag is measured."""
 
     def worst(self) -> float:
-        """The recorded lag."""
         return self.seconds
 
 
 class ReplayApp(ConfmanApp, inherit_bindings=False):
-    """A replay. `run` gives the exit code; ``crash`` holds a defect's exception."""
+    """The app that replays a recording. `run` returns the exit code; ``crash`` holds an unexpected exception."""
 
     TABLE: KeyTable = REPLAY
     BINDINGS: ClassVar[list[BindingType]] = bindings(REPLAY)
@@ -61,23 +59,14 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
     def __init__(
         self, recording: RecordedEvents, options: UiOptions, *, real: Clock = now, lag: LagMeter | None = None
     ) -> None:
-        """Read the whole recording once, which takes a second for an hour.
-
-        Args:
-            recording: what is shown.
-            options: options of the screen; the clock is not used, and only the keys that a replay has.
-            real: the clock by which the replay advances.
-            lag: gives the lag to show; by default the recorded one.
-
-        Raises:
-            UsageError: a key of ``options.keymap`` can't work.
-        """
+        """Read the whole recording, which takes a second per hour. Raises `UsageError` for a bad keymap. The replay
+        advances by the clock ``real``, not ``options.clock``. ``lag`` defaults to the recorded lag."""
         self.clock = ReplayClock(recording.start, recording.end, real)
         self.recording = recording
         self.source = ReplaySession(recording, self.clock)
         self._recorded_lag = RecordedLag()
         self._jumped_to = recording.start
-        """When the election began that was jumped to last."""
+        """The start of the election that was jumped to last."""
         keymap = replay_keymap(options.keymap)
         super().__init__(self.source, replace(options, clock=self.clock, keymap=keymap), lag=lag or self._recorded_lag)
         self.keyframes = Keyframes(recording, self.first_state)
@@ -104,20 +93,18 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
             self.on_events_arrived(EventsArrived())
 
     def arrived(self) -> Iterable[tuple[float, Event]]:
-        """The recorded events that the clock has reached. Events from the mailbox are answers to the user and not part
-        of the recording."""
+        """Return the recorded events that are due. The mailbox has only notices to the user, shown as toasts."""
         for event in self.mailbox.take():
             if isinstance(event, NoticeGiven):
                 self.say(event.text, "warning")
         return self.source.due()
 
     def announce(self, event: Event) -> None:
-        """As on the live screen, but no dialog opens by itself."""
+        """Show toasts as the live app does, but open no dialog."""
         if self.clock.speed <= ANNOUNCED_UP_TO and isinstance(event, _ANNOUNCED):
             super().announce(event)
 
     def seek(self, at: float) -> None:
-        """Show that moment."""
         picture = self.keyframes.at(self.source.seek(at))
         self.state, self.history = picture.state, picture.history
         self.window.release()
@@ -133,7 +120,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     @property
     def is_over(self) -> bool:
-        """Never: a replay stays at its end until the user leaves."""
+        """Always False: a replay stays at its end until the user quits."""
         return False
 
     def frame(self) -> Frame:
@@ -179,7 +166,6 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         return next((mark for mark in reversed(marks) if mark.at < here + LEAD_S - SLACK_S), None)
 
     def action_replay_pause(self) -> None:
-        """Pause, continue, or start again after the end."""
         if self.clock.ended:
             self.clock.pause(False)
             self.seek(self.recording.start)
@@ -188,21 +174,17 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         self.draw()
 
     def action_replay_speed(self, step: int) -> None:
-        """Double or halve the speed."""
         if not self.clock.change_speed(step):
             self.say("64 × is the fastest." if step > 0 else "0.25 × is the slowest.")
         self.draw()
 
     def action_replay_by(self, seconds: float) -> None:
-        """Go back or forward."""
         self.seek(self.clock() + seconds)
 
     def action_replay_tenth(self, tenth: int) -> None:
-        """Go to this tenth of the recording."""
         self.seek(self.recording.start + self.recording.seconds * tenth / 10)
 
     def action_replay_election(self, step: int) -> None:
-        """Go to the next or the previous election."""
         mark = self._election(step)
         if mark is not None:
             self._jumped_to = mark.at
@@ -211,14 +193,14 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
     # -- leaving ----------------------------------------------------------------------------------------------------
 
     async def action_quit(self) -> None:
-        """Leave at once: there is nothing to confirm or wait for."""
+        """Quit immediately: there is nothing to confirm or wait for."""
         self.leave()
 
     def leave(self) -> None:
         self.finish()
 
     def finish(self) -> None:
-        """Close the screen; recorded results don't affect the exit code."""
+        """Close the app; recorded results don't affect the exit code."""
         self.exit(EXIT_OK if self.forced_exit is None else self.forced_exit)
 
     def farewell(self) -> str:

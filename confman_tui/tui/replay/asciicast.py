@@ -1,8 +1,5 @@
-"""Writes a terminal recording as asciicast v3 (docs.asciinema.org/manual/asciicast/v3): JSON, one line per event.
-
-The first line is the header; each further line is ``[seconds since the line before, code, text]`` with the codes ``o``
-(output), ``m`` (marker) and ``x`` (exit status).
-"""
+"""Writes a terminal recording as asciicast v3 (docs.asciinema.org/manual/asciicast/v3): a JSON header, then a line
+``[seconds since the last line, code, text]`` per output (``o``), marker (``m``) or exit (``x``)."""
 
 from __future__ import annotations
 
@@ -16,21 +13,15 @@ from textual.strip import Strip
 from confman_tui.tui.escape_codes import SegmentWriter
 
 _BEGIN = "\x1b[?25l\x1b[0m\x1b[2J\x1b[H"
-"""No cursor, no colours, an empty screen (xterm's control sequences)."""
+"""xterm sequences: cursor off, default colours, clear the screen."""
 _END = "\x1b[0m\x1b[?25h"
 
 
 class Asciicast:
-    """Collects the lines. Times are seconds from the beginning, and never decrease."""
+    """Builds an asciicast file in memory. Times are seconds from the beginning, and never decrease."""
 
     def __init__(self, size: tuple[int, int], started: float, title: str, command: str) -> None:
-        """
-        Args:
-            size: columns and rows.
-            started: when the recorded session began, in seconds since the epoch.
-            title: what players show.
-            command: the command that shows the same on a screen.
-        """
+        """Start a recording of ``size`` (columns, rows) that began at ``started``, in seconds since the epoch."""
         columns, rows = size
         header = {
             "version": 3,
@@ -43,10 +34,9 @@ class Asciicast:
         self._now_ms = 0
         self._rows: list[Strip] = []
         self.length = len(self._lines[0]) + 1
-        """Bytes so far."""
 
     def frame(self, at: float, rows: Sequence[Strip]) -> None:
-        """The screen at that time; only the rows that changed are written."""
+        """Add a frame; only the rows that changed are written."""
         text = _changes(self._rows, rows)
         if not self._rows:
             text = _BEGIN + text
@@ -55,11 +45,9 @@ class Asciicast:
             self._event(at, "o", text)
 
     def mark(self, at: float, words: str) -> None:
-        """A marker, to which players can jump."""
         self._event(at, "m", words)
 
     def end(self, at: float) -> bytes:
-        """The complete file; the recording ends with it."""
         self._event(at, "o", _END)
         self._event(at, "x", "0")
         return b"".join(line + b"\n" for line in self._lines)
@@ -74,7 +62,6 @@ class Asciicast:
 
 
 def _changes(before: Sequence[Strip], rows: Sequence[Strip]) -> str:
-    """The terminal output that turns one screen into the other."""
     writer = SegmentWriter(ColorSystem.TRUECOLOR)
     for number, row in enumerate(rows):
         if number >= len(before) or list(before[number]) != list(row):

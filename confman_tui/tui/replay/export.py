@@ -1,4 +1,4 @@
-"""``confman-tui export ID``: the replay of a kept run, recorded from the same screen without a terminal."""
+"""``confman-tui export ID``: records the replay of a saved run as an asciicast, without a terminal."""
 
 from __future__ import annotations
 
@@ -26,28 +26,22 @@ from confman_tui.tui.textual_hacks import shown_rows
 STDOUT = Path("-")
 DEFAULT_NAME = "replay.cast"
 MOST_FRAMES = 1_200
-"""Most frames of a recording; drawing them takes about two minutes."""
+"""Drawing this many frames takes about two minutes."""
 MOST_BYTES = 64 << 20
-"""Most bytes of a recording; a longer one ends early."""
+"""A larger recording ends early."""
 STEP_S, CLOSE_STEP_S = 1.0, 0.25
-"""Seconds between frames: normally, and near a mark."""
+"""Seconds between frames: normally, and near a fault or an election."""
 BEFORE_S, AFTER_S = 1.0, 6.0
-"""Seconds around a mark that count as near."""
+"""Seconds around a fault or an election that count as near."""
 GRAPHS_S = 5.0
-"""Longest wait for a frame's graphs."""
 _LOGGED_EVERY = 50
-"""Frames between two lines of progress in a log."""
 _LOOK_S = 0.004
 _LONGEST_WORDS = 200
 
 
 def run_export(settings: Settings) -> tuple[str, int]:
-    """Write the recording. Returns the text for stdout and the exit code.
-
-    Raises:
-        UsageError: no such run.
-        ResultsError: its events can't be read, or the recording can't be written.
-    """
+    """Write the recording, and return the text for stdout and the exit code. Raises `UsageError` if there is no such
+    run, and `ResultsError` if reading or writing fails."""
     run = the_run(settings)
     recording = recording_of(run)
     title = f"{run.manifest.scenario} · {run.id}"
@@ -73,8 +67,7 @@ def _progress(done: int, of: int) -> None:
 
 
 def moments(start: float, end: float, marks: Sequence[Mark], most: int = MOST_FRAMES) -> list[float]:
-    """The times of the frames: every second, four times as often near a mark, and less often if that would be too
-    many."""
+    """Return frame times: one a second, four near a bookmark, and fewer if that would exceed ``max_frames``."""
     scale = 1.0
     while True:
         found = sorted({*_every(start, end, STEP_S * scale), *_near(start, end, marks, CLOSE_STEP_S * scale), end})
@@ -102,19 +95,8 @@ async def record(
     command: str,
     report: Callable[[int, int], object] = lambda done, of: None,
 ) -> bytes:
-    """The recording's screen as an asciicast.
-
-    Args:
-        recording: what is shown.
-        options: of the screen.
-        size: columns and rows.
-        title: what players show.
-        command: what shows the same on a screen.
-        report: called with how many frames are done, of how many.
-
-    Raises:
-        ResultsError: the screen could not be drawn.
-    """
+    """Replay the events at ``size`` (columns, rows), and return the asciicast. Raises `ResultsError` if drawing fails.
+    ``report`` is called with the frames done and their total."""
     passed = 0.0
     app = ReplayApp(recording, options, real=lambda: passed)
     marks = sorted((*app.keyframes.faults, *app.keyframes.elections), key=lambda mark: mark.at)
@@ -145,7 +127,6 @@ async def record(
 
 
 async def _graphs(app: ReplayApp) -> None:
-    """Wait until the graphs that were asked for are drawn."""
     for _ in range(round(GRAPHS_S / _LOOK_S)):
         if app.renderer.idle:
             return

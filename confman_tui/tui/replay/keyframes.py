@@ -1,4 +1,4 @@
-"""Snapshots of the screen's state along a recording, made once, so that any moment can be reached quickly."""
+"""Snapshots of the TUI's state along a recording, made once, so that any moment can be reached quickly."""
 
 from __future__ import annotations
 
@@ -19,29 +19,25 @@ from confman_tui.tui.run_fit import RunFit
 from confman_tui.tui.state import UiState
 
 EVENTS_APART = 1_500
-"""Least events between two keyframes: applying that many takes some 30 ms."""
+"""Applying this many events takes some 30 ms."""
 MOST = 200
-"""Most keyframes; those of a long recording are further apart."""
 
 
 class Picture:
-    """The screen's complete state after some events."""
+    """The TUI's complete state after some of the events."""
 
     def __init__(self, state: UiState) -> None:
         self.state = state
         self.history = History()
         self.window = TimeWindow()
-        """The run that is shown whole, unless the user chose another period."""
         self.fit = RunFit(self.window)
 
     def take(self, at: float, event: Event) -> None:
-        """Apply one event, as the live screen does."""
         self.history.apply(event)
         updates.apply(self.state, event, at)
         self.fit.take(event, self.state)
 
     def copy(self) -> Picture:
-        """An independent copy."""
         state = self.state
         kept = Picture(replace(state.copy(), ended=dict(state.ended), exit_reasons=copy.deepcopy(state.exit_reasons)))
         kept.history = self.history.copy()
@@ -54,7 +50,7 @@ class Picture:
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """A moment worth jumping to."""
+    """The time of a fault or an election, to which the user can jump."""
 
     at: float
     words: str
@@ -67,11 +63,9 @@ class Keyframes:
         """Apply the whole recording once. An impossible event is left out from then on."""
         self._recording = recording
         self._numbers: list[int] = []
-        """The number of events behind each keyframe."""
         self._pictures: list[Picture] = []
         elections: dict[float, Election] = {}
         self.faults: list[Mark] = []
-        """What was done to nodes, in order."""
         apart = max(EVENTS_APART, len(recording) // MOST)
         now = Picture(first_state())
         for number, at, event in recording.numbered(0, len(recording)):
@@ -89,10 +83,10 @@ class Keyframes:
                 elections[event.election.origin] = event.election
         names = now.state.names
         self.elections = [Mark(at, election_text(held, names)) for at, held in sorted(elections.items())]
-        """The elections and stalls, in order of their beginnings."""
+        """The elections and stalls, by start time."""
 
     def at(self, count: int) -> Picture:
-        """The screen's state after the first ``count`` events."""
+        """Return the TUI's state after the first ``count`` events."""
         place = max(0, bisect_right(self._numbers, count) - 1)
         picture = self._pictures[place].copy()
         for at, event in self._recording.events(self._numbers[place], count):

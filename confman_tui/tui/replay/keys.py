@@ -1,4 +1,4 @@
-"""The keys of a replay: those that move through the recording, and the live screen's keys that only change the view."""
+"""The keys of a replay: playback keys, and the dashboard's keys that only change the view."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _LOOKING = (
     *("details", "rounds", "series", "graphs", "zoom_in", "zoom_out", "filter", "copy", "picture", "theme"),
     *("percentiles", "members", "palette", "help"),
 )
-"""Actions that a replay shares with the live screen; none of them sends a command to the session."""
+"""Actions that a replay shares with the live dashboard; none of them sends a command to the session."""
 
 _MOVING = (
     Action("replay.pause", "space", "pause", "Pause the replay; press again to resume", "Replay", 0, "replay_pause"),
@@ -48,11 +48,10 @@ REPLAY = KeyTable(
         (("zoom_in", "zoom_out"), "zoom"),
     ),
 )
-"""The keys of a replay."""
 
 
 def replay_keymap(keymap: Mapping[str, str]) -> Mapping[str, str]:
-    """The settings file's keymap, reduced to actions that a replay has and keys that it does not use itself."""
+    """Return the user's keymap, reduced to the replay's actions and to keys that playback does not use."""
     taken = {action.key for action in _MOVING} | {"<", ">"}
     return {
         action: keys

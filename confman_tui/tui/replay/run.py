@@ -1,4 +1,4 @@
-"""``confman-tui replay ID``: replays a kept run on the screen."""
+"""``confman-tui replay ID``: replays a saved run in the TUI."""
 
 from __future__ import annotations
 
@@ -19,11 +19,7 @@ from confman_tui.tui.text import clean
 
 
 def the_run(settings: Settings) -> StoredRun:
-    """The one run that the command names.
-
-    Raises:
-        UsageError: it names none or several, or there is no such run.
-    """
+    """Return the run that the command line names. Raises `UsageError` unless it names exactly one saved run."""
     if len(settings.words) != 1:
         few = "names no run" if not settings.words else f"takes one run, not {len(settings.words)}"
         raise UsageError(
@@ -33,16 +29,11 @@ def the_run(settings: Settings) -> StoredRun:
 
 
 def recording_of(run: StoredRun) -> RecordedEvents:
-    """The events of a kept run.
-
-    Raises:
-        ResultsError: they were not kept, or can't be read.
-    """
+    """Return a saved run's events. Raises `ResultsError` if they were not saved or can't be read."""
     return RecordedEvents(run.path(EVENTS))
 
 
 def options_of(settings: Settings, run: StoredRun) -> UiOptions:
-    """The screen's options from the settings, for this run."""
     return UiOptions(
         output_dir=settings.output_dir,
         theme=settings.theme,
@@ -53,12 +44,8 @@ def options_of(settings: Settings, run: StoredRun) -> UiOptions:
 
 
 def run_replay(resolved: Resolved) -> int:
-    """Show the run until the user leaves. Returns the exit code.
-
-    Raises:
-        UsageError: no such run, or a key of the settings file can't work.
-        ResultsError: its events can't be read.
-    """
+    """Replay the run until the user quits, and return the exit code. Raises `UsageError` for an unknown run or a bad
+    keymap, and `ResultsError` for unreadable events."""
     check_keys(resolved, binding_ids())
     run = the_run(resolved.settings)
     app = ReplayApp(recording_of(run), options_of(resolved.settings, run))

@@ -1,4 +1,4 @@
-"""The dialogs before a drill or a sweep, prefilled with the last settings."""
+"""The base of dialogs with input fields, and the forms that start a drill or a sweep."""
 
 from __future__ import annotations
 
@@ -18,27 +18,25 @@ _ABOUT_ROLLING = "Each round restarts one member under write load, and waits unt
 
 
 class AskDialog(Dialog[Result]):
-    """A dialog with a text, fields that are checked, and two buttons."""
+    """A form: a dialog with a text, validated fields and two buttons."""
 
     YES = "start"
     NO = "cancel"
 
     def field(self, name: str, value: str, hint: str, placeholder: str = "") -> ComposeResult:
-        """A field with its name on the left and a hint on the right."""
         with Horizontal(classes="field"):
             yield Label(name)
             yield Input(value, placeholder, id=name, compact=True, select_on_focus=True)
             yield Label(hint, classes="hint")
 
     def buttons(self) -> ComposeResult:
-        """The line for errors, and the buttons."""
         yield Static("", id="wrong", markup=False)
         with Container(classes="buttons"):
             yield Button(f"enter  {self.YES}", id="yes", variant="primary", compact=True)
             yield Button(f"esc  {self.NO}", id="no", compact=True)
 
     def answer(self) -> Result:
-        """The dialog's result. Raises ValueError with a sentence for the user."""
+        """Return the dialog's result, or raise ValueError with a sentence for the user."""
         raise NotImplementedError
 
     def on_input_submitted(self) -> None:
@@ -99,12 +97,11 @@ class DrillDialog(AskDialog[tuple[str, int]]):
 
 
 class SweepDialog(AskDialog[tuple[int, ...]]):
-    """Asks for the numbers of entries at which a sweep measures."""
+    """Asks for the key counts at which a sweep measures."""
 
     YES = "start the sweep"
 
     def __init__(self, sizes: tuple[int, ...], held: str) -> None:
-        """``held``: the present number of entries, in words; may be empty."""
         super().__init__()
         self._sizes = sizes
         self._held = held

@@ -20,13 +20,13 @@ from confman_tui.tui.screens.dialog import Box
 
 
 class CapacityChoice(NamedTuple):
-    """What to search for."""
+    """The parameters of a capacity search."""
 
     scenario: str
     thresholds: tuple[str, ...]
     step_s: float
     max_rate: float | None = None
-    """Per second; None: that of ``--max-rate``, if any."""
+    """Requests per second; None: the value of ``--max-rate``, if any."""
 
 
 class CapacityDialog(AskDialog[CapacityChoice]):
@@ -35,7 +35,7 @@ class CapacityDialog(AskDialog[CapacityChoice]):
     YES = "start the search"
 
     def __init__(self, scenarios: Sequence[Scenario], last: CapacityChoice, flag_rate: float | None = None) -> None:
-        """The last scenario is that of ``--workload``, if there is one. ``flag_rate``: that of ``--max-rate``."""
+        """Prefill the form from ``last``. ``flag_rate`` is ``--max-rate``; a ``--workload`` ends ``scenarios``."""
         super().__init__()
         self._scenarios = scenarios
         self._last = last

@@ -1,4 +1,4 @@
-"""A short list to choose from."""
+"""The dialog that offers a short list to choose from."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Choice = TypeVar("Choice")
 
 
 class ChoiceDialog(Dialog[Choice], Generic[Choice]):
-    """Returns the chosen value, or None."""
+    """Offers (label, value) choices, and returns the chosen value or None."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("q", "dismiss_dialog", "Close", show=False)]
 

@@ -1,4 +1,4 @@
-"""A question with yes and no. Escape and a hasty enter mean no."""
+"""The yes-or-no dialog. Escape and a hasty enter mean no."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from confman_tui.tui.text import clean
 
 
 class ConfirmDialog(Dialog[bool]):
-    """Asks before something harmful. ``extra_yes`` is one more key for yes (q in the question of quitting)."""
+    """Asks for confirmation before something harmful. With ``q_is_yes``, q and ^C confirm too."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("y", "answer(True)", "Yes", show=False),
@@ -46,17 +46,16 @@ class ConfirmDialog(Dialog[bool]):
         self.query_one("#no").focus()
 
     def interrupt(self) -> None:
-        """As ``q``: if the first ^C asked whether to leave, the second one says yes."""
+        """Handle ^C: confirm if this is the quit dialog, else cancel."""
         self.dismiss(True if self._q_is_yes else None)
 
     def on_button_pressed(self, event: Button.Pressed) -> None:
         self.dismiss(event.button.id == "yes")
 
     def action_answer(self, yes: bool) -> None:
-        """Answer and close."""
         self.dismiss(yes)
 
     def action_answer_q(self) -> None:
-        """q says yes to the question of quitting, and does nothing in other dialogs."""
+        """Handle q: confirm if this is the quit dialog, else do nothing."""
         if self._q_is_yes:
             self.dismiss(True)

@@ -50,15 +50,14 @@ from confman_tui.tui.widgets.threshold_row import ThresholdRow
 from confman_tui.tui.widgets.timeline import ClusterTimeline
 
 TABLE_SHARE = (0.57, 76, 124)
-"""Width of the table beside the log: its share of the screen, and its least and greatest number of cells."""
+"""Width of the table beside the log: its share of the terminal, and its minimum and maximum in cells."""
 ROOMY = 32
-"""From this height on, the lanes are shown along with the panel of a missing cluster."""
+"""From this terminal height on, the timeline is shown along with the offline panel."""
 _WAYS_ON = ("demo", "retry", "stop", "quit")
-"""Actions offered by the panel of a missing cluster."""
 
 
 class Dashboard(ScreenUnderDialogs[None]):
-    """Header, cards, timeline, graphs, table, log and keys."""
+    """The main screen: header, node cards, timeline, graphs, scenario table, event log and key bar."""
 
     AUTO_FOCUS = ""
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -102,7 +101,6 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.elections = ElectionsPane(id="elections")
         self.vitals = tuple(VitalGraph(renderer, vital) for vital in VITALS) if self._watches else ()
         self._reported: tuple[VitalGraph, ...] = ()
-        """Those for which the cluster has reported values."""
         self._member_rows = 0
         self._time_graphs = (*self.vitals, self.throughput, self.latency, self.heartbeats, *self._stream_graphs)
         self._graphs = Container(*self._time_graphs, self.histogram, id="graphs")
@@ -111,19 +109,13 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._shown_nodes: tuple[str, ...] = ()
         self._away = False
         self._wanted: tuple[TimeGraph, ...] | None = None
-        """The page that the user chose; None: the first."""
+        """None stands for the first page."""
         self._drills = False
-        """Whether the drill has a row."""
         self._reads = False
-        """Whether reads have a lane."""
         self._metrics = False
-        """Whether nodes report metrics."""
         self._thresholds = False
-        """Whether the present or last run has thresholds."""
         self._run_is_over = False
-        """Whether the line about the last run is shown."""
         self._shape: object = None
-        """What the present plan was made for, beside the screen's size."""
 
     def compose(self) -> ComposeResult:
         yield self.header
@@ -147,23 +139,20 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.place(event.size.width, event.size.height)
 
     def on_screen_resume(self) -> None:
-        """A dialog closed: show what changed in the meantime."""
         if self.plan is not None:
             self.post_message(self.LayoutChanged())
 
     @property
     def other_graph(self) -> bool:
-        """Whether there is a graph that is not shown, and could be."""
         return self.graphs_shown and len(self._choices) > 1
 
     @property
     def graphs_shown(self) -> bool:
-        """Whether any graph is shown."""
         return self.plan is not None and self.plan.graph_count > 0 and not self._away
 
     @property
     def _choices(self) -> tuple[tuple[TimeGraph, ...], ...]:
-        """The pages of graphs. On a screen without room for both, the last page is the scenario table instead."""
+        """The pages of graphs. Without room for both, an empty last page stands for the scenario table."""
         count = self.plan.graph_count if self.plan is not None else 0
         others = (self.latency, self.heartbeats) if self._metrics else (self.latency,)
         if self._watches:
@@ -177,8 +166,7 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     @property
     def _page(self) -> tuple[TimeGraph, ...]:
-        """The page to show. Pages change with the screen's size and with what nodes report, so the user's choice is
-        found again by its last graph."""
+        """The page to show. Pages change with size and metrics, so the user's choice is found by its last graph."""
         pages, wanted = self._choices, self._wanted
         if wanted is None:
             return pages[0]
@@ -190,32 +178,29 @@ class Dashboard(ScreenUnderDialogs[None]):
         return self.plan is not None and self.plan.graph_count > 0 and not self.plan.table and not self._watches
 
     def selected(self, state: UiState) -> Row | None:
-        """The row whose details `enter` opens: the one under the table's cursor or, on a small screen, the one
-        shown."""
+        """Return the row whose details `enter` opens: the one under the table's cursor, or the running row's."""
         if self.table.display and self._bottom.display:
             return self.table.selected
         return row_shown(state) if self.running_row.display else None
 
     def switch_graph(self) -> None:
-        """Show another graph, in the place of the only one or of the one to the right."""
         pages = self._choices
         self._wanted = pages[(pages.index(self._page) + 1) % len(pages)]
         self.place(force=True)
 
     def action_move(self, rows: int) -> None:
-        """The arrows move through the scenario table, unless the pane with the focus uses them."""
+        """Move the scenario table's cursor; called for arrows that the focused pane does not use."""
         if self.table.display:
             self.table.action_move(rows)
 
     def toggle_percentiles(self) -> None:
-        """Show more or fewer lines in the latency graph, and bring that graph to the front."""
         self.latency.plot.all_lines ^= True
         self.latency.plot.forget()
         self._wanted = (self.latency,)
         self.place(force=True)
 
     def place(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
-        """Give every pane its rows and columns on a screen of this size (the present one by default)."""
+        """Size and arrange the panes for a terminal of this size, by default the present size."""
         size = self.app.size
         width, height = width or size.width, height or size.height
         wanted = plan(width, height, len(self._shown_nodes), self._scenarios)
@@ -305,7 +290,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             graph.set_class(wanted.framed or self._watches, "framed")
 
     def show(self, frame: Frame, live: Frame, offered: tuple[KeyHint, ...]) -> None:
-        """Pass ``frame`` to every visible text pane. While the view is held, only the header shows ``live``."""
+        """Pass ``frame`` to every visible text pane. While the view is frozen, only the header shows ``live``."""
         nodes, away = live.history.nodes, offline.stands(frame.state)
         drills, run_is_over = frame.state.drill_row.started is not None, frame.state.last is not None
         wanted, reads, metrics = bool(frame.state.thresholds), live.history.reads.any, live.history.metrics.any
@@ -362,22 +347,18 @@ class Dashboard(ScreenUnderDialogs[None]):
             self.offline.show(live, tuple((hint.key, hint.label) for hint in offered if hint.action in _WAYS_ON))
 
     def forget_scales(self) -> None:
-        """Another period will be shown: all scales are fitted anew."""
         self.timeline.forget_scale()
         for graph in self._time_graphs:
             graph.plot.forget()
 
     def show_timeline(self, frame: Frame, axis: TimeAxis) -> None:
-        """The lanes."""
         if self.timeline.display:
             self.timeline.show(axis, frame.history)
 
     def show_histogram(self, frame: Frame) -> None:
-        """The latency histogram, if it is shown."""
         if self._graphs.display and self.histogram.display:
             self.histogram.show_of(frame.state)
 
     def seen_graphs(self) -> Iterator[TimeGraph]:
-        """The graphs that are shown now."""
         if self._graphs.display:
             yield from (graph for graph in self._time_graphs if graph.display)

@@ -1,4 +1,4 @@
-"""One scenario in full: percentiles, causes of failure, nodes, histogram."""
+"""The details dialog of one scenario: percentiles, causes of failure, nodes and histogram."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ from confman_tui.tui.verdict import sentence
 
 
 class DetailsDialog(Sheet):
-    """A scenario's figures, of the present run so far or of the last finished one."""
+    """A scenario's metrics: of the present run so far, or of the last finished run."""
 
     def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer) -> None:
         super().__init__(renderer)
@@ -52,7 +52,7 @@ class DetailsDialog(Sheet):
                 yield Container(Container(id="graphs"), Static(id="rest", markup=False), id="right")
 
     def above(self) -> ComposeResult:
-        """Widgets above the figures: none for a run of this session, since the dashboard shows its graphs."""
+        """Yield nothing for a run of this session, whose graphs are on the dashboard."""
         yield from ()
 
     def stamp(self) -> object:
@@ -69,7 +69,7 @@ class DetailsDialog(Sheet):
         self.draw([histogram_graph([Latencies.read(result.outcome.histogram, "bar")])] if result else [])
 
     def columns(self) -> tuple[list[Block], list[Block]]:
-        """What the left and the right column hold."""
+        """Return the blocks of the left and the right column."""
         row, result, name = self._row, self._row.result, partial(name_of, names=self._names)
         thresholds = tables.thresholds_table([("", one) for one in row.thresholds])
         if result is None:
@@ -103,7 +103,7 @@ class DetailsDialog(Sheet):
 
 
 def _so_far(row: Row) -> Table:
-    """The present run and, of an open loop, its schedule in the last second."""
+    """Return the table of the present run's counts and, for an open loop, its last second's schedule."""
     last = row.sample if row.rate is not None else None
     return Table.of_pairs(
         "So far",

@@ -14,32 +14,30 @@ from confman_tui.tui.colours import Look
 from confman_tui.tui.text import clean
 
 Result = TypeVar("Result")
-"""The type of a dialog's result."""
 
 
 class Host(Protocol):
     """What dialogs need from the app."""
 
     def shown_key(self, action: str) -> str:
-        """The key of an action as the screen shows it."""
+        """Return an action's key as it is displayed."""
 
     def copy(self, text: str, what: str) -> None:
-        """Copy the text, and say where ``what`` is now."""
+        """Copy the text to the clipboard, and report the outcome in a toast that calls the text ``what``."""
 
 
 class Box(VerticalScroll):
-    """The frame and its content. It scrolls as a whole, so that everything can be reached, buttons included, and the
-    scrolling keys work even while a field has the focus."""
+    """A dialog's frame and content. Scrolls as a whole, buttons included, even while a field has the focus."""
 
     def __init__(self, title: str = "", keys: str = "", *, wide: bool = False, id: str | None = None) -> None:
-        """``keys``: the keys named in the frame's lower edge."""
+        """Create the box, with the key hints ``keys`` in its lower border."""
         super().__init__(id=id, classes="box wide" if wide else "box")
         self.border_title = Content(clean(title, 70))
         self.border_subtitle = Content(keys)
 
 
 class Dialog(ModalScreen[Result]):
-    """A modal box."""
+    """Base of all dialogs: a modal screen with keys to close, copy and take a screenshot."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "dismiss_dialog", "Close", show=False),
@@ -49,15 +47,13 @@ class Dialog(ModalScreen[Result]):
     ]
 
     def action_dismiss_dialog(self) -> None:
-        """Close without a result."""
         self.dismiss(None)
 
     def interrupt(self) -> None:
-        """^C was pressed: close without a result."""
+        """Handle ^C: close without a result."""
         self.dismiss(None)
 
     def action_copy_text(self) -> None:
-        """Copy the whole text of the box, including what is scrolled out of sight."""
         texts = [str(box.border_title or "") for box in self.query(Box)]
         texts += [item.content.plain for item in self.query(Static) if isinstance(item.content, Content)]
         text = "\n".join(line.rstrip() for part in texts for line in part.split("\n")).strip()
@@ -66,11 +62,10 @@ class Dialog(ModalScreen[Result]):
 
     @property
     def reading_keys(self) -> str:
-        """The keys named in the frame of a dialog that only shows text."""
+        """The key hints in the border of a dialog that only shows text."""
         app = cast(Host, self.app)
         return f"↑ ↓ scroll · {app.shown_key('copy')} copy · {app.shown_key('picture')} screenshot · esc close"
 
     @property
     def look(self) -> Look:
-        """The styles of the theme in force."""
         return Look(self.app.current_theme.dark)

@@ -1,4 +1,4 @@
-"""All events, newest first, in full length: replaces the log's pane on small screens."""
+"""The dialog with all events, newest first and in full: replaces the log pane in small terminals."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from confman_tui.tui.state import UiState
 from confman_tui.tui.widgets.log_pane import lines_of
 
 MOST_SHOWN = 300
-"""Most events shown: more would hold up the screen."""
+"""More would slow the TUI."""
 MOST_ROWS = 8
-"""Further rows of an event that has more than this start at the left edge."""
+"""An event with more rows than this continues at the left edge."""
 
 
 class EventsDialog(Dialog[None]):
-    """Shows new events while it is scrolled to the top, where they appear; scrolled down, it does not change."""
+    """Lists the events. It updates only while scrolled to the top, where new events appear."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("q,enter", "dismiss_dialog", "Close", show=False),
@@ -51,7 +51,6 @@ class EventsDialog(Dialog[None]):
         self.call_after_refresh(self._show)
 
     def action_next_topic(self) -> None:
-        """Show the events of the next topic or, after the last one, all."""
         self._topic = next_topic(self._topic)
         box = self.query_one(Box)
         box.border_title = "events" if self._topic is None else f"events · {self._topic.value} only"

@@ -28,7 +28,7 @@ FAULT_WORDS: dict[str, str] = {
 
 
 class FaultDialog(ChoiceDialog[tuple[str, FaultKind]]):
-    """Returns (node, kind)."""
+    """Offers faults for followers, and returns the chosen (node, kind)."""
 
     def __init__(self, offers: tuple[tuple[str, FaultKind], ...], names: Mapping[str, str]) -> None:
         choices = tuple(
@@ -38,7 +38,7 @@ class FaultDialog(ChoiceDialog[tuple[str, FaultKind]]):
 
 
 class PartitionDialog(ChoiceDialog[tuple[str, str]]):
-    """Returns the two ends of a link."""
+    """Offers the links between nodes, and returns the two ends of the link to cut."""
 
     def __init__(self, nodes: Sequence[str], leader: str | None, names: Mapping[str, str]) -> None:
         links = combinations(sorted(nodes, key=lambda node: node != leader), 2)

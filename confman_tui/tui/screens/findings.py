@@ -1,4 +1,4 @@
-"""Findings with their evidence, in any sheet, and the dialog of a saved run that was checked again."""
+"""Renders check findings with their evidence, and has the dialog of a saved run that was checked again."""
 
 from __future__ import annotations
 
@@ -20,7 +20,6 @@ from confman_tui.tui.screens.sheet import Block, Sheet, lines_of, said
 
 
 def finding_blocks(findings: Sequence[Finding], title: str = "Checks") -> list[Block]:
-    """The table of findings, then the evidence of each."""
     return [replace(findings_table(findings), title=title), *(partial(_evidence, one) for one in findings)]
 
 
@@ -34,7 +33,7 @@ def _evidence(finding: Finding, width: int, look: Look) -> list[Content]:
 
 
 class CheckDialog(Sheet):
-    """The findings of ``check RUN``, by run id."""
+    """Shows the findings of ``check RUN``, by run ID."""
 
     def __init__(self, checked: Mapping[str, Sequence[Finding]], renderer: ChartRenderer) -> None:
         super().__init__(renderer)

@@ -1,4 +1,4 @@
-"""Keys, glyphs, and what the metrics mean."""
+"""The help dialog: keys, glyphs, and what the metrics mean."""
 
 from __future__ import annotations
 
@@ -57,12 +57,11 @@ _PANE_KEYS = (
 
 
 BESIDE_WIDTH = 110
-"""From this width of the screen on, keys are on the left and meanings on the right."""
 KEY_INDENT, MEANING_INDENT = 11, 26
 
 
 class HelpDialog(Dialog[None]):
-    """The help."""
+    """Lists the keys of a key table, and explains metrics and node states."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("q,enter", "dismiss_dialog", "Close", show=False),

@@ -1,4 +1,4 @@
-"""The cluster's health as `status` prints it, kept up to date."""
+"""The dialog with the cluster's health as `status` prints it, updated live."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _OFFER = "h compares data hashes (etcd; not during a run). Each member reads its
 
 
 class MembersDialog(Sheet):
-    """The headline, the member table, and each finding with what to do."""
+    """Shows the health headline, the member table, and each finding with advice."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("m", "dismiss_dialog", "Close", show=False, id="members"),

@@ -16,7 +16,7 @@ def _number(value: float | None) -> str:
 
 
 def _size(size: int) -> str:
-    """Bytes in the greatest unit in which they are a whole number."""
+    """Format bytes in the largest unit in which they are a whole number."""
     for unit, factor in (("MB", 1024 * 1024), ("KB", 1024)):
         if size % factor == 0:
             return f"{size // factor}{unit}"
@@ -24,8 +24,7 @@ def _size(size: int) -> str:
 
 
 class OverridesDialog(AskDialog[Settings]):
-    """Asks for the settings of the next runs. Each field takes what the flag of its name takes; an empty one is the
-    default."""
+    """Asks for the next runs' settings. Each field accepts what its flag accepts; empty means the default."""
 
     YES = "apply"
     NO = "cancel"

@@ -1,4 +1,4 @@
-"""The drill: its rounds as a table and a strip of small graphs, and the verdict."""
+"""The drill's dialog: its rounds as a table and as small graphs, and the verdict."""
 
 from __future__ import annotations
 
@@ -24,11 +24,11 @@ from confman_tui.tui.state import UiState
 from confman_tui.tui.verdict import sentence
 
 MOST_STRIPS = 10
-"""Most small graphs, of the latest rounds: more would be too small to read."""
+"""Only the latest rounds get a graph: more would be too small to read."""
 
 
 class RoundsDialog(Sheet):
-    """Follows the drill while it runs."""
+    """Shows a drill's rounds and verdict, updating while the drill runs."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("v", "dismiss_dialog", "Close", show=False, id="rounds")]
 

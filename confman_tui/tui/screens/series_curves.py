@@ -1,4 +1,4 @@
-"""The dialog of a series: graphs, verdict, and figures as a table."""
+"""The dialog of a series: graphs, verdict, and a table of metrics."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from confman_tui.tui.verdict import sentence
 
 
 class SeriesDialog(Sheet):
-    """Follows a running series; afterwards shows the last one."""
+    """Shows the running or last series, updating while it runs."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("g", "dismiss_dialog", "Close", show=False, id="series"),
@@ -46,12 +46,11 @@ class SeriesDialog(Sheet):
         return self._state.series, self._trial_words()
 
     async def action_stop_search(self) -> None:
-        """Stop a capacity search without closing its curve."""
         if self._state.searching:
             await self.app.run_action("stop")
 
     def _trial_words(self) -> str:
-        """The trial in progress, with its last second; empty if there is none."""
+        """Describe the capacity trial in progress; return an empty string if there is none."""
         state, series = self._state, self._state.series
         if series is None or (found := series.capacity) is None or found.next_rate is None:
             return ""

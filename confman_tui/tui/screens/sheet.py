@@ -20,16 +20,15 @@ from confman_tui.tui.text import clean, wrap
 from confman_tui.tui.widgets.graph import ResultGraph
 
 BESIDE_WIDTH, LOW_HEIGHT = 104, 32
-"""From this width of the screen on, parts stand side by side; below this height, graphs are lower."""
+"""From this terminal width on, parts are side by side; below this height, graphs are flatter."""
 _MOST_LINES = 12
-"""Of one text."""
 
 Block = Table | Callable[[int, Look], list[Content]]
-"""A table, or what makes lines for a width."""
+"""A table, or a function that renders lines for a width."""
 
 
 class Sheet(Dialog[None]):
-    """Follows a result while it grows. A subclass composes a `Box` with texts and a container ``graphs``."""
+    """Shows a result and updates as it grows. Subclasses compose a `Box` of texts and a ``graphs`` container."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("q,enter", "dismiss_dialog", "Close", show=False)]
 
@@ -39,10 +38,10 @@ class Sheet(Dialog[None]):
         self._shown: object = None
 
     def stamp(self) -> object:
-        """Changes when there is something else to show."""
+        """Return a value that changes whenever the dialog must be filled again."""
 
     def show(self) -> None:
-        """Fill it, by `write` and `draw`."""
+        """Fill the dialog, using `write` and `draw`."""
 
     def on_mount(self) -> None:
         self.query_one(Box).focus()
@@ -60,14 +59,13 @@ class Sheet(Dialog[None]):
             self.show()
 
     def write(self, id: str, *blocks: Block) -> None:
-        """Show these below one another in the text with this id."""
+        """Show the blocks below one another in the `Static` with this id."""
         text, look = self.query_one(f"#{id}", Static), self.look
         width = text.content_size.width or 60
         parts = [list(lines_of(one, width, look)) if isinstance(one, Table) else one(width, look) for one in blocks]
         text.update(Content("\n\n").join(Content("\n").join(lines) for lines in parts if lines))
 
     def draw(self, graphs: Sequence[Graph | None]) -> None:
-        """Show these graphs."""
         place, shown = self.query_one("#graphs"), list(filter(None, graphs))
         widgets = list(place.query(ResultGraph))
         more = [ResultGraph(self._renderer) for _ in shown[len(widgets) :]]
@@ -77,12 +75,12 @@ class Sheet(Dialog[None]):
 
 
 def said(*sentences: tuple[str, Tone], title: str = "") -> Table:
-    """Sentences as a block."""
+    """Return (sentence, tone) pairs as a table without headings."""
     return Table.of_pairs(title, *(("", text, tone) for text, tone in sentences))
 
 
 def lines_of(table: Table, width: int, look: Look) -> Iterator[Content]:
-    """A table in this many cells. Values of pairs and notes take several lines where they need them."""
+    """Render a table at this width, wrapping notes and the values of name-value pairs."""
     styles = chain(map(look.tone, table.tones), repeat(look.text))
     if table and table.title:
         yield Content.assemble((clean(table.title), f"bold {look.accent}"))

@@ -8,7 +8,7 @@ from confman_tui.tui.screens.choice import ChoiceDialog
 
 
 class TierDialog(ChoiceDialog[str]):
-    """Returns the tier's name."""
+    """Offers the tiers, and returns the chosen tier's name."""
 
     def __init__(self, present: str) -> None:
         names = list(TIERS)

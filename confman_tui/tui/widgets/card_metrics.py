@@ -18,7 +18,7 @@ STALE_S = 15.0
 
 
 def metrics_line(history: MetricsHistory, node: str, now: float, width: int, look: Look) -> Content | None:
-    """The line; None if the node has not been asked yet or has nothing to report."""
+    """Return a node's metrics line, or None if the node has not been scraped yet or has nothing to report."""
     latest = history.latest(node)
     if latest is None:
         return None
@@ -41,7 +41,7 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
 
 
 def _durations(what: str, found: Durations, rank: int, look: Look) -> Part:
-    """``fsync 3.2 ms, max ≤ 25`` or ``…, p99 9.1``; if it was slow and room is short, without the mean."""
+    """Return ``fsync 3.2 ms, max ≤ 25`` or ``…, p99 9.1``; the short form of a slow value omits the mean."""
     if found.mean_ms is None:
         return Part("")
     label, sign = ("max ", "≤") if found.p99_ms is None else ("", "p99")

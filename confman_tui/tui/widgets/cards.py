@@ -28,11 +28,10 @@ from confman_tui.tui.widgets.lines import Lines
 _SERVING_WORD = {NodeState.LEADER: "LEADER"}
 _UNDONE = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
 HEAD_WIDTH, ALIGNED_WIDTH = 22, 76
-"""From this width on, the facts of all lines start in the same column."""
+"""From `ALIGNED_WIDTH` on, one-line cards pad their heading to `HEAD_WIDTH`, so that the details line up."""
 LEAST_SPARK = 8
-"""Least cells of a sparkline; if the node's CPU would leave it fewer, the CPU is not shown."""
+"""The node's CPU use is hidden if it would leave the sparkline fewer cells."""
 KEEP_UNDONE_S = 30.0
-"""How long a card shows that a node was brought back, in seconds."""
 
 
 class NodeCard(Lines):
@@ -47,7 +46,6 @@ class NodeCard(Lines):
         self._border_color = ""
 
     def show(self, frame: Frame, style: CardStyle) -> None:
-        """Show the node's state in this frame, in this style."""
         self._frame = frame
         if style is not self.style_name or not self.classes:
             self.style_name = style
@@ -61,7 +59,6 @@ class NodeCard(Lines):
         self.redraw()
 
     def _explain(self, frame: Frame) -> None:
-        """For the mouse: the whole address, what the state means, and the last error at length."""
         view = self._view(frame)
         words = f"{clean(self.node, 80)}: {STATE_WORDS[view.state]} ({STATE_HELP[view.state]})"
         if why := _why_failed(frame, view):
@@ -148,7 +145,7 @@ class NodeCard(Lines):
 
 
 def _why_failed(frame: Frame, view: NodeView) -> str:
-    """Why a node gives no valid answer: the end of its process if known, else the last error."""
+    """Return why a node gives no valid response: its process's exit if known, else the last error."""
     if view.state not in FAILED_STATES:
         return ""
     notice = frame.state.ended_by_itself.get(view.node)
@@ -161,7 +158,7 @@ def _head(view: NodeView, frame: Frame) -> str:
 
 
 def _facts(frame: Frame, view: NodeView, look: Look) -> list[Part]:
-    """What is known, most important first."""
+    """Return a node's readiness, term, vitals and time in its state, ranked by importance."""
     parts = []
     term = Part(f"term {view.term}", look.term(view.term), 1) if view.term is not None else Part("")
     if view.state in FAILED_STATES:
@@ -185,7 +182,7 @@ def _facts(frame: Frame, view: NodeView, look: Look) -> list[Part]:
 
 
 def _vitals(frame: Frame, node: str, look: Look) -> list[Part]:
-    """Alarms, replication lag and database size, where they are reported. One with a finding is dropped last."""
+    """Return alarms, replication lag and database size, where reported. Parts with a finding are dropped last."""
     health = frame.state.health
     if health is None or (member := health.member(node)) is None:
         return []
@@ -217,14 +214,14 @@ def _latency(view: NodeView) -> str:
 
 
 def _cpu(frame: Frame, node: str) -> str:
-    """CPU of the node's process in per cent of a core; empty where it runs elsewhere or is not known."""
+    """Return the node process's CPU use in per cent of a core; empty if it is remote or unknown."""
     watched = frame.state.generator
     cpu = watched.node_cpu.get(node) if watched is not None else None
     return f"cpu {numbers.per_cent(cpu)}" if cpu is not None else ""
 
 
 def _done(frame: Frame, node: str) -> str:
-    """``killed by you 00:12 ago``; that a node was brought back is shown only for a while."""
+    """Return a text like ``killed by you 00:12 ago``; an undone fault is shown only for a while."""
     fault = frame.state.done_to.get(node)
     if fault is None:
         return ""
@@ -249,7 +246,6 @@ class NodeCards(Grid):
         yield from ()
 
     def show(self, frame: Frame, nodes: tuple[str, ...], style: CardStyle) -> None:
-        """Show these nodes in this style."""
         if nodes != self._shown_nodes:
             self._shown_nodes = nodes
             self.remove_children()

@@ -1,4 +1,4 @@
-"""The steps of the last elections, newest first, one line each: for screens with room beside the log."""
+"""The pane of the last elections, newest first, one line each; shown in large terminals."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from confman_tui.tui.widgets.lines import FrameLines
 
 
 class ElectionsPane(FrameLines):
-    """The election in progress, followed by the measured ones."""
+    """Lists the election in progress, followed by the measured elections."""
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
@@ -22,7 +22,6 @@ class ElectionsPane(FrameLines):
         self._stamp: object = None
 
     def show(self, frame: Frame) -> None:
-        """Show this frame if it changes anything here."""
         state = frame.state
         stamp = (state.election_now, state.elections[-1] if state.elections else None, len(state.elections))
         if state.election_now is not None or stamp != self._stamp:

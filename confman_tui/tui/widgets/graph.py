@@ -1,5 +1,4 @@
-"""The graphs as widgets: while visible, they request pictures from the renderer, and show the last one until it
-answers."""
+"""The graph widgets: while visible, they show the renderer's latest drawing and request the next."""
 
 from __future__ import annotations
 
@@ -28,18 +27,14 @@ _keys = count(1)
 
 
 class Graph(PictureWidget):
-    """One graph drawn by the renderer's process.
-
-    A custom widget: Textual has none for plots, and drawing in this process would hold up the load.
-    """
+    """One graph, drawn by the renderer process: Textual has no plots, and drawing here would delay the load."""
 
     TITLE: ClassVar[str] = ""
 
     def __init__(
         self, renderer: ChartRenderer, *, empty_text: str = "", long_text: str = "", id: str | None = None
     ) -> None:
-        """``empty_text``: plain text shown while there is nothing to draw; ``long_text``: a longer text, used where all
-        of it fits."""
+        """Without data, the graph shows ``long_text`` if all of it fits, else ``empty_text``."""
         super().__init__(id=id)
         self._long_text = long_text
         self._renderer = renderer
@@ -47,36 +42,29 @@ class Graph(PictureWidget):
         self._key = f"graph-{next(_keys)}"
         self._build: Build | None = None
         self._asked: GraphSpec | None = None
-        """The graph that is shown, or will be when the renderer answers."""
 
     @property
     def legend(self) -> tuple[LegendItem, ...]:
-        """(glyph, word, role) of each series shown; `PictureWidget.color` gives the role's colour."""
         return ()
 
     @property
     def title(self) -> str:
-        """The title in the border."""
         return self.TITLE
 
     def on_mount(self) -> None:
-        """Draw the first picture, usually the text of an empty graph."""
         self.show(self._build)
 
     def on_resize(self) -> None:
-        """Request a picture of the new size."""
         self.show(self._build)
 
     def on_show(self) -> None:
-        """Request the picture that was skipped while the widget was hidden."""
         self.show(self._build)
 
     def on_unmount(self) -> None:
-        """Cancel requests to the renderer."""
         self._renderer.forget(self._key)
 
     def show(self, build: Build | None) -> None:
-        """Request the picture that ``build`` describes, unless the widget is hidden or nothing changed."""
+        """Request the drawing that ``build`` describes, unless the widget is hidden or nothing changed."""
         self._build = build
         if not self.seen:
             return
@@ -95,7 +83,7 @@ class Graph(PictureWidget):
             self._renderer.request(self._key, spec, answer)
 
     def on_painted(self) -> None:
-        """Show the legend together with its picture: separate changes would make Textual compose the screen twice."""
+        """Show the legend along with its graph: separate changes would make Textual compose the screen twice."""
         self._set_legend()
 
     def _paint_words(self, width: int, height: int) -> None:
@@ -122,23 +110,22 @@ class Graph(PictureWidget):
 
 
 def _styled(role: str) -> str:
-    """The text style in which a role is drawn."""
     return f"{role} bold" if role.startswith("term") or role == "p99" else role
 
 
 class TimeGraph(Graph):
-    """A graph on the dashboard's time axis: give `show` what `over` returns."""
+    """A graph on the dashboard's time axis. Pass the result of `builder_for` to `show`."""
 
     PLOT: ClassVar[type[TimePlot]]
     MERGED: ClassVar[str]
-    """How the seconds behind one point are merged, in a word."""
+    """How the seconds behind one point are combined, for the title: mean, worst or max."""
 
     def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
         super().__init__(renderer, **options)
         self.plot = self.PLOT()
 
     def over(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
-        """What `show` takes to draw this period. ``names``: short names of the nodes by base URL."""
+        """Return the function that builds this period's spec. ``names`` maps base URLs to short names."""
         self.plot.names = names
         return partial(self.plot.spec, axis, history)
 
@@ -164,7 +151,7 @@ class ThroughputGraph(TimeGraph):
         self.idle_texts = self._empty_text, self._long_text
 
     def over(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
-        """As `TimeGraph.over`. The menu of scenarios must not flash up in a run's first second."""
+        """Return the spec builder, hiding the scenario menu during a run so that it can't flash up at the start."""
         self._empty_text, self._long_text = self.idle_texts if axis.origin is None else ("no request yet", "")
         return super().over(axis, history, names)
 
@@ -177,7 +164,6 @@ class LatencyGraph(TimeGraph):
     MERGED = "worst"
     plot: LatencyPlot
     more_key = ""
-    """The key that shows the other lines, for the legend."""
 
     def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
         super().__init__(renderer, **options)
@@ -196,7 +182,7 @@ class LatencyGraph(TimeGraph):
         return self._health.TITLE if self._idle else super().title
 
     def over(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
-        """As `TimeGraph.over`; without any request in this period, how fast the nodes answered health checks."""
+        """Return the spec builder, which falls back to health check latency in a period without requests."""
         self._health.names = names
 
         def spec(width: int, height: int) -> GraphSpec | None:
@@ -209,7 +195,7 @@ class LatencyGraph(TimeGraph):
 
 
 class HeartbeatGraph(TimeGraph):
-    """The leader's slowest heartbeat rounds and all nodes' slowest flushes, where nodes have metrics."""
+    """The leader's slowest heartbeat rounds and each node's slowest WAL fsyncs, where nodes have metrics."""
 
     TITLE = "slowest heartbeat and WAL fsync · ms, log"
     PLOT = HeartbeatPlot
@@ -217,7 +203,7 @@ class HeartbeatGraph(TimeGraph):
 
 
 class VitalGraph(TimeGraph):
-    """One of the cluster's health metrics."""
+    """The graph of one cluster health metric."""
 
     PLOT = VitalPlot
     MERGED = "max"
@@ -233,7 +219,7 @@ class VitalGraph(TimeGraph):
 
 
 class ResultGraph(Graph):
-    """One of the graphs that reports have, too."""
+    """Shows a graph from the reports' graph model."""
 
     _graph: model.Graph | None = None
 
@@ -246,6 +232,5 @@ class ResultGraph(Graph):
         return self._graph.heading if self._graph else self.TITLE
 
     def show_graph(self, graph: model.Graph | None) -> None:
-        """Draw it; None: nothing."""
         self._graph = graph
         self.show(partial(spec_of, graph) if graph else None)

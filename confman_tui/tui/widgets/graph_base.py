@@ -1,4 +1,4 @@
-"""The base of widgets that show a picture made of cells and rewrite only the cells that changed."""
+"""The base of widgets that show rows of coloured cells, and rewrite only the cells that changed."""
 
 from __future__ import annotations
 
@@ -20,11 +20,8 @@ TitlePart = tuple[str, str]
 
 
 class PictureWidget(OwnCells):
-    """Base of the graphs and the timeline: rows of (text, role number), styled by the theme in force.
-
-    A role is a name from `palette.role_colors` or `palette.term_role`, and may be followed by ``bold``, ``reverse`` or
-    ``dim``.
-    """
+    """Base of the graphs and the timeline: shows rows of (text, role number) in the current theme's colours. A role is
+    a name from `palette.role_colors` or `palette.term_role`, plus any of ``bold``, ``reverse``, ``dim``."""
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
@@ -41,27 +38,21 @@ class PictureWidget(OwnCells):
         self.app.theme_changed_signal.subscribe(self, lambda _: self._recolour_borders())
 
     def _recolour_borders(self) -> None:
-        """Update the colours in the border's texts."""
         if self._titles is not None:
             titles, self._titles = self._titles, None
             self.set_borders(*titles)
 
     @property
     def seen(self) -> bool:
-        """Whether drawing makes sense: the widget is visible and not below a dialog, where each change would make
-        Textual rewrite the whole screen."""
+        """Whether the widget is visible and not below a dialog, where a change would rewrite the whole screen."""
         return self.is_attached and bool(self.size) and self.is_on_screen and self.screen.is_current
 
     def number(self, role: str) -> int:
-        """The number that represents a role in rows."""
         return self._numbers.setdefault(role, len(self._numbers))
 
     def paint(self, rows: Sequence[Row], roles: Sequence[str] | None = None, size: Size | None = None) -> None:
-        """Show these rows; unchanged cells are not rewritten.
-
-        ``roles``: the roles that the rows' numbers refer to; None: those of `number`. ``size``: the size the rows were
-        drawn for; they are dropped if the widget's size has changed since.
-        """
+        """Show these rows, unless they were drawn for an outdated ``size``. Their style numbers are indexes into
+        ``roles`` or, if that is None, come from `role_number`."""
         if size is not None and size != self.size:
             return
         if roles is not None:
@@ -77,10 +68,9 @@ class PictureWidget(OwnCells):
             self.on_painted()
 
     def on_painted(self) -> None:
-        """Called when a picture from the renderer is shown, so that its legend can be shown at the same time."""
+        """Do nothing; a subclass's hook for when the renderer's drawing is shown."""
 
     def render_line(self, y: int) -> Strip:
-        """One line of the picture, on the widget's own background."""
         self.forget_dirty_regions()
         self._restyle()
         strip = self._picture.line(y)
@@ -88,18 +78,15 @@ class PictureWidget(OwnCells):
 
     @property
     def dark(self) -> bool:
-        """Whether the theme in force is a dark one."""
         return self.app.current_theme.dark
 
     def color(self, role: str) -> str:
-        """A role's colour in the theme in force."""
         words = role.split()
         if words[0] == "term":
             return term_color(int(words[1]) if words[1].isdigit() else None, self.dark)
         return role_colors(self.dark).get(words[0], role_colors(self.dark)["text"])
 
     def _restyle(self) -> None:
-        """Repaint if the theme's colours have changed since the last picture."""
         if self._rows and self._styled_for != self._look():
             self._picture.update(self._rows, self._current_styles(), self.size.width)
 
@@ -124,7 +111,6 @@ class PictureWidget(OwnCells):
         )
 
     def set_borders(self, title: Sequence[TitlePart], subtitle: Sequence[TitlePart]) -> None:
-        """Set the texts in the border. Only the border's lines are rewritten, and only if they changed."""
         titles = (tuple(title), tuple(subtitle))
         if titles == self._titles:
             return
@@ -154,7 +140,7 @@ class PictureWidget(OwnCells):
         return content
 
     def refresh(self, *regions: Region, **options: Any) -> Self:
-        """As `Widget.refresh`; setting a border's text does not repaint the whole picture."""
+        """Refresh as `Widget.refresh` does, except while a border's text is being set."""
         if self._quiet:
             return self
         return super().refresh(*regions, **options)

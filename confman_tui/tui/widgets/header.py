@@ -1,5 +1,4 @@
-"""The two lines at the top: first the program, the cluster and its data; then whether writes succeed, the leader and
-the present activity."""
+"""The two header lines: program, cluster and data; then write status, leader and present activity."""
 
 from __future__ import annotations
 
@@ -45,7 +44,6 @@ class Header(FrameLines):
 
 
 def _health(health: ClusterHealth | None, look: Look) -> list[Part]:
-    """The cluster's state, and how many more failures it tolerates."""
     if health is None:
         return []
     glyph = {Health.HEALTHY: "●", Health.DEGRADED: "▲", Health.UNAVAILABLE: "✕"}[health.state]
@@ -56,7 +54,7 @@ def _health(health: ClusterHealth | None, look: Look) -> list[Part]:
 
 
 def _blocked(health: ClusterHealth, look: Look) -> Part | None:
-    """A critical finding that a leader's presence must not hide."""
+    """Return a badge if the cluster is unavailable although it has a leader, else None."""
     if health.state is not Health.UNAVAILABLE or health.findings[0].kind in (Problem.NO_LEADER, Problem.NO_QUORUM):
         return None
     if (kind := health.findings[0].kind) is not Problem.ALARM:

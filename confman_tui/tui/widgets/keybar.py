@@ -18,11 +18,8 @@ _GAP = 2
 
 
 class KeyBar(Lines):
-    """One or two lines of keys. Entries that don't fit are left out, the least important first.
-
-    Not Textual's `Footer`, which makes a widget of each key, mounts all of them again when one changes, and cuts them
-    off at the edge.
-    """
+    """One or two lines of keys. Entries that don't fit are left out, the least important first. Textual's `Footer`
+    would remount a widget per key at each change, and cut entries off at the edge."""
 
     @dataclass
     class Pressed(Message):
@@ -37,7 +34,6 @@ class KeyBar(Lines):
         """(row, first cell, cell after the last, entry)."""
 
     def show(self, hints: tuple[KeyHint, ...]) -> None:
-        """Show these keys."""
         if hints != self._hints:
             self._hints = hints
             self.redraw()
@@ -85,8 +81,7 @@ def _length(hint: KeyHint) -> int:
 
 
 def packed(hints: Sequence[KeyHint], width: int, height: int) -> list[list[KeyHint]]:
-    """Arrange the entries in ``height`` rows of ``width`` cells, in order; the highest ranks are left out until the
-    rest fits."""
+    """Arrange the entries in order in ``height`` rows of ``width`` cells, dropping the highest ranks to fit."""
     chosen = list(hints)
     while chosen:
         rows: list[list[KeyHint]] = [[]]

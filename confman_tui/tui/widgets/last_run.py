@@ -37,7 +37,7 @@ def batch_parts(state: UiState, look: Look) -> list[Part]:
 
 
 class LastRun(FrameLines):
-    """One line, shown from a run's end until something new runs."""
+    """The last run's verdict in one line, shown until something new runs."""
 
     def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
         state = frame.state

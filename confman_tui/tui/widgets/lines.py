@@ -16,7 +16,7 @@ from confman_tui.tui.textual_hacks import OwnCells
 
 
 def changed_cells(old: Content, new: Content) -> tuple[int, int] | None:
-    """First cell that differs in character or style, and the one after the last; None when none does."""
+    """Return (first, one past the last) of the cells that differ in character or style, or None if none does."""
     before, after = _characters(old), _characters(new)
     shorter = min(len(before), len(after))
     start = 0
@@ -34,7 +34,6 @@ def changed_cells(old: Content, new: Content) -> tuple[int, int] | None:
 
 
 def _characters(content: Content) -> list[tuple[str, object]]:
-    """Each character with its styles."""
     styles: list[object] = [""] * len(content.plain)
     for start, end, style in content.spans:
         for at in range(max(0, start), min(end, len(styles))):
@@ -43,11 +42,8 @@ def _characters(content: Content) -> list[tuple[str, object]]:
 
 
 class Lines(OwnCells):
-    """Shows lines of `Content`, which subclasses make in `build` from their latest data.
-
-    Not Textual's `Static`, which is laid out and repainted as a whole: that holds up the load in this process and
-    resends unchanged cells over a slow connection. Here only cells whose text or style changed are written.
-    """
+    """Shows lines that subclasses make in `build`, and writes only the cells that changed. Textual's `Static` repaints
+    as a whole, which delays the load in this process and resends unchanged cells."""
 
     ALLOW_SELECT = False
 
@@ -56,19 +52,17 @@ class Lines(OwnCells):
         self._shown: list[Content] = []
         self._shown_width = -1
         self._strips: dict[int, tuple[Content, Style, int, Strip]] = {}
-        """For each line its content and the strip made from it."""
+        """By line: the content, style and width, and the strip that was made from them."""
 
     def build(self, width: int, height: int, look: Look) -> Sequence[Content]:
-        """The lines for a content area of this size, at most ``height`` of them."""
+        """Return at most ``height`` lines for a content area of this size."""
         return ()
 
     @property
     def look(self) -> Look:
-        """The styles of the theme in force."""
         return Look(self.app.current_theme.dark)
 
     def redraw(self) -> None:
-        """Build the lines again and repaint those that differ."""
         width, height = self.content_size
         if not self.is_attached or width < 1 or height < 1:
             return
@@ -104,8 +98,7 @@ class Lines(OwnCells):
         return Content("\n").join(self._shown)
 
     def render_line(self, y: int) -> Strip:
-        """The strip of a line, made again only if the line changed: Textual would lay out all lines for a change in one
-        of them, while the load waits."""
+        """Return a line's strip, cached: Textual would lay out all lines for one change, while the load waits."""
         width, style = self.size.width, self.visual_style
         self.forget_dirty_regions()
         content = self._shown[y] if y < len(self._shown) else Content("")
@@ -125,7 +118,6 @@ class FrameLines(Lines):
         self._frame: Frame | None = None
 
     def show(self, frame: Frame) -> None:
-        """Show this frame."""
         self._frame = frame
         self.redraw()
 
@@ -133,5 +125,5 @@ class FrameLines(Lines):
         return () if self._frame is None else self.lines_of(self._frame, width, height, look)
 
     def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
-        """The lines of a frame, as `build`."""
+        """Return at most ``height`` lines that show the frame."""
         raise NotImplementedError

@@ -11,7 +11,7 @@ from confman_tui.tui.widgets.graph import ResultGraph
 
 
 class LiveHistogram(ResultGraph):
-    """How often each latency occurred."""
+    """The latency histogram of the running or last scenario."""
 
     TITLE = "latency histogram"
     _stamp: object = None

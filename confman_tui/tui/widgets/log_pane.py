@@ -21,9 +21,8 @@ from confman_tui.tui.text import MAX_CHARACTERS, fit, wrap
 from confman_tui.tui.widgets.lines import Lines
 
 _MOST_ROWS = 3
-"""Most screen lines of one entry, unless the cursor is on it: then it is shown in full."""
+"""Per entry, except the entry under the cursor, which is shown in full."""
 _WHOLE = MAX_CHARACTERS
-"""More rows than any text has."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,11 +34,8 @@ class _Shown:
 
 
 class EventLogPane(Lines, can_focus=True):
-    """All events, each once. A cursor chooses the line that ``c`` copies, and stays on it when new lines come.
-
-    Not Textual's `RichLog`, which can only append: here late lines are inserted at their time, and lines can be
-    filtered by topic and chosen.
-    """
+    """The event log, with a cursor that selects the line to copy and stays on it when new lines arrive. Textual's
+    `RichLog` can only append; here late lines are inserted, and lines can be filtered and selected."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up", "move(-1)", "Newer line", show=False),
@@ -59,20 +55,16 @@ class EventLogPane(Lines, can_focus=True):
         self._entries: tuple[LogLine, ...] = ()
         self._stamp: tuple[int, Topic | None] = (-1, None)
         self._top = 0
-        """First entry in the pane."""
         self._read = 0
-        """Rows of the chosen entry that are scrolled out above the pane."""
+        """Rows of the selected entry that are scrolled out above the pane."""
         self._unread = 0
-        """Its rows below the pane."""
         self._rows: list[int] = []
-        """The entry of each row of the pane."""
         self._title = ""
         self._names: dict[str, str] = {}
         self._now = 0.0
         self._filter_key = ""
 
     def show(self, frame: Frame) -> None:
-        """Show the log as of this frame."""
         self._filter_key = shown_key("filter", frame.state.keys)
         log = frame.state.log
         stamp = (log.total, self.topic)
@@ -102,17 +94,14 @@ class EventLogPane(Lines, can_focus=True):
         return next((at for at, entry in enumerate(self._entries) if entry is line), otherwise)
 
     def next_topic(self) -> Topic | None:
-        """Show only the next topic or, after the last one, all lines."""
         self.topic = next_topic(self.topic)
         return self.topic
 
     @property
     def chosen(self) -> LogLine | None:
-        """The line under the cursor."""
         return self._entries[self.cursor] if self.cursor < len(self._entries) else None
 
     def action_move(self, by: int) -> None:
-        """Move the cursor, to older lines if positive; within an entry longer than the pane, scroll."""
         if by > 0 and self._unread:
             self._read += min(by, self._unread)
         elif by < 0 and self._read:
@@ -123,17 +112,14 @@ class EventLogPane(Lines, can_focus=True):
         self.redraw()
 
     def _choose(self, entry: int) -> None:
-        """Put the cursor on this entry, at its first row."""
         self.cursor, self._read = entry, 0
         self._move_into_range()
         self.redraw()
 
     def action_newest(self) -> None:
-        """Go to the newest line, where new ones appear."""
         self._choose(0)
 
     def action_oldest(self) -> None:
-        """Go to the oldest line kept."""
         self._choose(len(self._entries) - 1)
 
     def action_leave(self) -> None:
@@ -210,7 +196,6 @@ class EventLogPane(Lines, can_focus=True):
         return rows[:height]
 
     def _lines_of(self, entry: LogLine, width: int, room: int, look: Look, most: int = _MOST_ROWS) -> list[Content]:
-        """An election's card, or the entry's text; ``room`` and ``most``: see `entry_lines`."""
         return lines_of(entry, width, look, self._names, room=room, now=self._now, most=most)
 
 
@@ -224,7 +209,7 @@ def lines_of(
     now: float,
     most: int = _MOST_ROWS,
 ) -> list[Content]:
-    """An election's card, which grows until ``now`` while the election lasts, or else the entry's text."""
+    """Return an election's card, which grows until ``now`` while the election lasts, or else the entry's text."""
     if entry.election is None:
         return entry_lines(entry, width, look, room, most, now)
     clock = numbers.log_time(entry.election.origin, now, 0)
@@ -235,8 +220,7 @@ def lines_of(
 def entry_lines(
     entry: LogLine, width: int, look: Look, room: int = 0, most: int = _MOST_ROWS, now: float | None = None
 ) -> list[Content]:
-    """One entry in up to ``most`` rows, with continuation rows indented. With ``room`` it is shown in full; if it then
-    needs more than ``room`` rows, they are indented less."""
+    """Wrap an entry to ``max_rows`` or, if ``room`` is set, in full, with less indent beyond ``room`` rows."""
     clock = numbers.log_time(entry.at, entry.at if now is None else now, 2 if width >= 34 else 0)
     indent = len(clock) + 3
     texts = wrap(entry.text, width - indent, _WHOLE if room else most) or [""]
@@ -252,14 +236,13 @@ class LastEvent(Lines):
     """The newest line of the log; a click opens all of them."""
 
     class Opened(Message):
-        """It was clicked."""
+        """The user clicked on the line."""
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self._line: LogLine | None = None
 
     def show(self, frame: Frame) -> None:
-        """Show the newest line."""
         lines = frame.state.log.lines
         newest = lines[-1] if lines else None
         if newest is not self._line:

@@ -20,12 +20,12 @@ from confman_tui.tui.widgets.lines import Lines
 
 
 def stands(state: UiState) -> bool:
-    """Whether the panel replaces graphs, table and log."""
+    """Return whether there is no cluster, so that the panel replaces graphs, table and log."""
     return state.phase is Phase.OFFLINE or (not state.found and state.phase in (Phase.STARTING, Phase.FINDING))
 
 
 class OfflinePanel(Lines):
-    """The panel."""
+    """Shows why no cluster is connected, each node's state, and the keys that help."""
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
@@ -33,7 +33,7 @@ class OfflinePanel(Lines):
         self._keys: tuple[tuple[str, str], ...] = ()
 
     def show(self, frame: Frame, keys: tuple[tuple[str, str], ...]) -> None:
-        """Show this frame, offering ``keys`` as (key, what it does)."""
+        """Show this frame, offering ``keys`` as (key, description)."""
         self._frame = frame
         self._keys = keys
         self.redraw()

@@ -1,4 +1,4 @@
-"""A scenario's figures as text, for the table and for the running row."""
+"""Formats a scenario's metrics for the scenario table and the running row."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from confman_tui.tui.widgets.change import change_of, change_words
 
 
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:
-    """A row's figures as text, by column title."""
     scenario, started, sample = row.scenario, row.started, row.sample
     fields = {"users": str(scenario.users), "time": numbers.NOTHING, "failed": ""}
     if row.status is RowStatus.QUEUED:
@@ -32,7 +31,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
             fields["rate"] = numbers.asked(row.rate)
         fields["requests"] = numbers.count(row.requests)
         if frame.state.phase is Phase.VERIFYING:
-            # The load has ended, but its figures are not final yet: the last second's would be mistaken for them.
+            # The load has ended, but its metrics are not final yet: the last second's would be mistaken for them.
             fields["time"] = "verifying"
         elif sample is not None:
             seconds = max(sample.end - sample.start, 1e-3)

@@ -1,4 +1,4 @@
-"""The running row, which replaces the scenario table on a small screen."""
+"""The running row, which replaces the scenario table in a small terminal."""
 
 from __future__ import annotations
 
@@ -22,20 +22,19 @@ from confman_tui.tui.widgets.row_fields import row_fields
 
 
 def row_shown(state: UiState) -> Row | None:
-    """The row of the present scenario or, if none runs, of the last one."""
     done = [row for row in state.shown_rows if row.result is not None]
     last = max(done, key=lambda row: row.result.outcome.ended if row.result else 0.0, default=None)
     return state.running_row or last
 
 
 class RunningRow(FrameLines):
-    """Two lines: the present or last run and its figures; before the first run, how to start one."""
+    """Two lines with the present or last run's metrics; before the first run, how to start one."""
 
     def __init__(self, start_keys: str, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self.start_keys = start_keys
         self.lists_scenarios = True
-        """False while the throughput graph lists them."""
+        """Whether the row lists the scenarios; False while the throughput graph does."""
 
     def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
         row = row_shown(frame.state)
@@ -82,7 +81,7 @@ class RunningRow(FrameLines):
         return (line(width, head, right), line(width, [Part(" ", ""), *figures, Part("ms", look.dim, 5)]))[:height]
 
     def _offer(self, state: UiState, width: int, height: int, look: Look) -> Sequence[Content]:
-        """The key and name of each run or, if they don't fit, only the scenarios' keys."""
+        """Return the key and name of each kind of run or, if they don't fit, only the scenarios' keys."""
         scenarios = [(row.scenario.key, row.scenario.name) for row in state.offered_rows]
         lines: list[list[tuple[str, str]]] = [[]]
         used = 0

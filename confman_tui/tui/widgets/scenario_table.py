@@ -1,4 +1,4 @@
-"""The scenario table."""
+"""The dashboard's table of scenarios, with their live metrics or results."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from confman_tui.tui.widgets.row_fields import row_fields
 
 @dataclass(frozen=True, slots=True)
 class Column:
-    """One column; the highest rank goes first when the table is too narrow."""
+    """One column of the table. The highest rank is dropped first when the table is too narrow."""
 
     title: str
     width: int
@@ -51,16 +51,15 @@ COLUMNS = (
     Column("lost", 4, 11),
 )
 OPEN_LOOP_COLUMNS = {"keys": Column("rate", 7, 2), "p99": Column("uncorr", 6, 3)}
-"""Columns added after these once a run had a rate: the requested rate, and the p99 from the actual start."""
+"""Added once a run had a rate, each after the column of its key: the target rate and the uncorrected p99."""
 CHANGE_COLUMN = {"req/s": Column("change", 8, 3)}
-"""Column added after this one once a run could be compared with an earlier one."""
+"""Added after the column of its key once a run could be compared with an earlier run."""
 _KEY_WIDTH = 3
 CURSOR = "›"
 """Marks the row whose details `enter` opens; the whole line is highlighted while the table has the focus."""
 
 
 def columns_for(width: int, *, open_loop: bool = False, compared: bool = False) -> tuple[Column, ...]:
-    """The columns that fit into ``width`` cells."""
     chosen = list(COLUMNS)
     for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (compared, CHANGE_COLUMN)):
         for before, column in columns.items() if wanted else ():
@@ -71,11 +70,8 @@ def columns_for(width: int, *, open_loop: bool = False, compared: bool = False) 
 
 
 class ScenarioTable(Lines, can_focus=True):
-    """A row per scenario: the last second's figures while it runs, the whole run's afterwards.
-
-    Not Textual's `DataTable`, which repaints the whole table at each update, several times a second during load, has no
-    cells that start a scenario, and can't drop its least important columns.
-    """
+    """A row per scenario: the last second's metrics while it runs, the whole run's afterwards. Textual's `DataTable`
+    repaints everything at each update, has no cells that start a run, and can't drop columns."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up", "move(-1)", "Row up", show=False),
@@ -97,17 +93,15 @@ class ScenarioTable(Lines, can_focus=True):
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self._top = 0
-        """The first visible row."""
         self.cursor = 0
         self._followed: str | None = None
         """The running scenario to which the cursor last moved by itself."""
         self._places: list[str | None] = []
-        """The row behind each line below the head; None for the line of the whole suite."""
+        """None stands for the line of the whole suite."""
         self._gap = " "
         self._frame: Frame | None = None
 
     def show(self, frame: Frame) -> None:
-        """Show this frame."""
         self._frame = frame
         running = frame.state.running
         if frame.state.replayed:  # a replay's jump may skip a whole run
@@ -131,22 +125,20 @@ class ScenarioTable(Lines, can_focus=True):
 
     @property
     def selected(self) -> Row | None:
-        """The row under the cursor."""
         rows = self._frame.state.shown_rows if self._frame else ()
         return rows[self.cursor] if self.cursor < len(rows) else None
 
     def action_move(self, by: int) -> None:
-        """Move the cursor."""
         self.cursor = max(0, min(len(self._names) - 1, self.cursor + by))
         self.redraw()
 
     def watch_has_focus(self, focused: bool) -> None:
-        """Show or hide the cursor. (A handler of the focus event would run before ``has_focus`` is set.)"""
+        """Redraw the cursor. (A handler of the focus event would run before ``has_focus`` is set.)"""
         super().watch_has_focus(focused)
         self.redraw()
 
     def on_click(self, event: Click) -> None:
-        """A click on the key starts the scenario, one on the rest of the row opens its details."""
+        """Start the scenario if its key was clicked, else open its details."""
         spot = event.get_content_offset(self)
         if spot is None or spot.y < 1:
             return
@@ -188,7 +180,7 @@ class ScenarioTable(Lines, can_focus=True):
         return self._scrolled(lines, height)
 
     def _scrolled(self, lines: list[Content], height: int) -> list[Content]:
-        """The heading and the rows that fit, including the cursor's."""
+        """Return the heading and the rows from the scroll position on, keeping the cursor's row visible."""
         rows, room = len(lines) - 1, max(height - 1, 1)
         self._top = max(0, self.cursor - room + 1, min(self._top, self.cursor, rows - room))
         title = "scenarios · latency in ms"
@@ -199,11 +191,9 @@ class ScenarioTable(Lines, can_focus=True):
         return [lines[0], *lines[1 + self._top :]]
 
     def on_mouse_scroll_up(self) -> None:
-        """The wheel moves the cursor."""
         self.action_move(-1)
 
     def on_mouse_scroll_down(self) -> None:
-        """See `on_mouse_scroll_up`."""
         self.action_move(1)
 
     def _row(
@@ -238,7 +228,7 @@ def _cells(
     gap: str,
     special: tuple[tuple[str, str], ...] = (),
 ) -> Content:
-    """One line of the table. Most stay the same from second to second."""
+    """Return one line of the table; cached, because most lines stay the same from second to second."""
     styles = dict(special)
     spans: list[tuple[str, str]] = [(values[0].ljust(_KEY_WIDTH), key_style)]
     for column, value in zip(columns, values[1:], strict=True):

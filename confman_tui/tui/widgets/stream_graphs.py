@@ -19,7 +19,7 @@ _ROLES = tuple(map(member_role, range(5)))
 class _WatchPlot(TimePlot):
     VIEW: ClassVar[StreamView] = WATCHES
     status = ""
-    """At the end of the period shown."""
+    """The title's status text, as of the end of the visible period."""
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         samples = [one for one in history.account.streams if axis.start <= (one.start + one.end) / 2 <= axis.end]

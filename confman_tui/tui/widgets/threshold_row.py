@@ -18,11 +18,10 @@ from confman_tui.tui.widgets.lines import FrameLines
 
 _GAP = "   "
 _FIRST = (ThresholdState.BROKEN, ThresholdState.UNKNOWN, ThresholdState.OPEN, ThresholdState.HELD)
-"""States in order of importance, for when there is not room for all thresholds."""
 
 
 class ThresholdRow(FrameLines):
-    """One line, shown from a run's start until something new runs."""
+    """The thresholds in one line, shown from a run's start until something new runs."""
 
     def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
         thresholds = frame.state.thresholds
@@ -57,7 +56,7 @@ def _joined(pieces: Sequence[tuple[str, str]]) -> Content:
 
 
 def _narrow(thresholds: Sequence[ThresholdResult], width: int, look: Look) -> list[tuple[str, str]]:
-    """As many as fit in full, the most important first, and the number of further ones by state."""
+    """Return as many thresholds as fit, the most important first, and the count of the rest by state."""
     ordered = sorted(thresholds, key=lambda one: _FIRST.index(one.state))
     for shown in range(len(ordered), 0, -1):
         pieces = [(_words(one), _style(one, look)) for one in ordered[:shown]]

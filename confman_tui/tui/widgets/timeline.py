@@ -26,14 +26,11 @@ from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.graph_base import PictureWidget, TitlePart
 
 _VISIBLE = 0.01
-"""Share of the axis from which a state is named in the legend."""
+"""The legend names a node state only if it covers this share of the axis."""
 
 
 class ClusterTimeline(PictureWidget, can_focus=True):
-    """A lane per node, a lane of acknowledged writes and a line of terms, on the dashboard's time axis.
-
-    A custom widget: Textual has none for lanes over time.
-    """
+    """A lane per node, a lane of acknowledged writes and a line of Raft terms, on the dashboard's time axis."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("left", "move(-1)", "Cursor back", show=False),
@@ -60,7 +57,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             """Seconds since the epoch; None when there is no cursor."""
 
     def __init__(self, window: TimeWindow, *, writes: bool = True, id: str | None = None) -> None:
-        """``window`` is shared with the graphs of the dashboard. ``writes``: whether writes have a lane."""
+        """Create the timeline on the graphs' ``window``; ``writes`` says whether writes have a lane."""
         super().__init__(id=id)
         self._window = window
         self._lanes = Lanes(writes=writes)
@@ -81,28 +78,22 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         self._draw()
 
     def forget_scale(self) -> None:
-        """Another period will be shown: fit the scales anew."""
         self._lanes.forget()
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
-        """The rows: one per node, writes, reads if they are checked, and terms."""
         reads = self._view is not None and self._view[1].reads.any
         return max(len(self._names), 1) + self._lanes.writes + reads + 1
 
     def on_mount(self) -> None:
-        """Draw the empty frame."""
         self._draw()
 
     def on_resize(self) -> None:
-        """Draw at the new size."""
         self._draw()
 
     def on_show(self) -> None:
-        """Draw the picture that was skipped while the widget was hidden."""
         self._draw()
 
     def on_mouse_move(self, event: events.MouseMove) -> None:
-        """Let the cursor follow the mouse."""
         offset = event.get_content_offset(self)
         column = None if offset is None else offset.x - self._label_width()
         if column is not None and column < 0:
@@ -112,27 +103,23 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             self._cursor_changed()
 
     def on_leave(self) -> None:
-        """Remove the cursor when the mouse leaves, unless keys have set it."""
         if self._hover is not None:
             self._hover = None
             self._cursor_changed()
 
     def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
-        """The wheel goes back in time."""
         event.stop()
         self.action_scroll_time(-0.1)
 
     def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
-        """The wheel goes forward in time."""
         event.stop()
         self.action_scroll_time(0.1)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Escape is only handled here while there is a cursor to remove."""
+        """Let escape through unless there is a cursor to remove."""
         return self._at is not None or self._hover is not None if action == "drop_cursor" else True
 
     def action_move(self, cells: int) -> None:
-        """Move the cursor; the first move sets it to the newest moment."""
         grid = self._grid()
         if grid is None or self._view is None:
             return
@@ -144,25 +131,21 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         self._cursor_changed()
 
     def action_drop_cursor(self) -> None:
-        """Remove the cursor."""
         self._at = self._hover = None
         self._cursor_changed()
 
     def action_scroll_time(self, fraction: float) -> None:
-        """Move the window by a fraction of its length."""
         if self._view is not None:
             axis, history = self._view
             self._window.scroll(fraction, axis.now, history.first)
             self.post_message(self.ViewChanged())
 
     def action_zoom(self, closer: bool) -> None:
-        """Show less or more time."""
         changed: Callable[[], bool] = self._window.zoom_in if closer else self._window.zoom_out
         if changed():
             self.post_message(self.ViewChanged())
 
     def action_live(self) -> None:
-        """Follow the clock again."""
         self._window.go_live()
         self.post_message(self.ViewChanged())
 
@@ -216,7 +199,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         return parts
 
     def _moment(self, moment: Moment) -> list[TitlePart]:
-        """The facts about a moment, the most important first."""
+        """Return the state at the cursor as subtitle parts, the most important first."""
         parts: list[TitlePart] = [(clock_words(moment.at, tenths=True), "text bold")]
         parts += [
             (f"{FAULT_GLYPH} {fault.kind.value} {name_of(fault.node, self._names)}", "warn") for fault in moment.faults
@@ -240,7 +223,6 @@ class ClusterTimeline(PictureWidget, can_focus=True):
 
 
 def _legend(axis: TimeAxis, history: History) -> list[TitlePart]:
-    """What the glyphs in view mean."""
     account = history.account
     periods = [period for node in history.nodes for period in account.roles.states(node, axis.start, axis.end)]
     seen = {state for start, end, (state, _) in periods if end - start >= axis.span * _VISIBLE}
@@ -258,7 +240,6 @@ def _legend(axis: TimeAxis, history: History) -> list[TitlePart]:
 
 
 def _fitting(parts: list[TitlePart], room: int, gap: str = " · ") -> list[TitlePart]:
-    """The parts that fit whole, with ``gap`` between them."""
     shown: list[TitlePart] = []
     for text, role in parts:
         joined = text if not shown else gap + text

@@ -15,12 +15,10 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.saved_text import decoded
 
 Key = tuple[str, str]
-"""Namespace and key."""
 
 
 def write_registry(path: Path, keys: Iterable[Key]) -> None:
-    """Write the seeded keys as the suite's users read them: a JSON list of ``{"namespace", "key"}``. The file is
-    replaced in one step; OSError if it can't be written."""
+    """Atomically write the seeded keys as a JSON list of ``{"namespace", "key"}``. Raises OSError."""
     text = json.dumps([{"namespace": namespace, "key": key} for namespace, key in keys], indent=0)
     path.parent.mkdir(parents=True, exist_ok=True)
     draft = path.with_name(f".{path.name}.{secrets.token_hex(4)}")
@@ -38,10 +36,9 @@ def write_registry(path: Path, keys: Iterable[Key]) -> None:
 
 
 def read_registry(path: Path) -> tuple[Key, ...]:
-    """The seeded keys: a JSON list of ``{"namespace", "key"}`` objects or of ``[namespace, key]`` pairs.
+    """Read a JSON list of ``{"namespace", "key"}`` objects or of ``[namespace, key]`` pairs.
 
-    Raises:
-        UsageError: the file can't be read, or holds something else, or nothing.
+    Raises UsageError if the file is unreadable, invalid or empty.
     """
     try:
         entries: Any = json.loads(decoded(path.read_bytes()))

@@ -31,18 +31,15 @@ from confman_tui.core.processes import started_at
 from confman_tui.settings.tiers import namesakes, owner_namespace
 
 _SAME_START_S: Final = 2.0
-"""Start times of a process that differ by less than this are the same: they have a resolution of 10 ms, and the wall
-clock may be adjusted."""
+"""Process start times have a resolution of 10 ms, and the wall clock may be adjusted."""
 _RELEASE_PATIENCE_S: Final = 3.0
 _RELEASE_WITHIN_S: Final = 5.0
-"""How long to wait for a leader that accepts the request and never answers."""
+"""How long to wait for a leader that accepts the request and never responds."""
 STOPPED_WITHIN_S: Final = 0.5
-"""The same after the user has stopped the claim."""
 
 
 class LeaseHeldError(ClusterError):
-    """Somebody else uses this tier of this cluster; the text names them. A usage error, since another tier or a later
-    time would work."""
+    """Another program uses this tier of the cluster. A usage error, since another tier or a later time would work."""
 
     exit_code = EXIT_USAGE
 
@@ -55,14 +52,12 @@ class Owner:
     host: str
     pid: int
     started: float
-    """Start of its process, in seconds since the epoch: distinguishes it from a later process with the same pid. 0: the
-    system didn't say."""
+    """The process's start in epoch seconds, which tells it from a later process with the same pid; 0 if unknown."""
     since: str
-    """When it took the tier, in ISO 8601 with the time zone."""
+    """When the program claimed the tier, in ISO 8601 with the time zone."""
 
     @classmethod
     def this_program(cls) -> Owner:
-        """This program."""
         try:
             user = getpass.getuser()
         except (OSError, KeyError, ImportError):
@@ -72,7 +67,7 @@ class Owner:
 
     @classmethod
     def parse(cls, text: str) -> Owner | None:
-        """The owner in a claim's text; None if the text is invalid."""
+        """Return the owner in a claim's text, or None if the text is invalid."""
         try:
             item = json.loads(text)
             owner = cls(item["user"], item["host"], item["pid"], item["started"], item["since"])
@@ -86,17 +81,15 @@ class Owner:
 
     @property
     def here(self) -> bool:
-        """Whether it runs, or ran, on this machine."""
         return self.host == socket.gethostname()
 
     @property
     def is_this(self) -> bool:
-        """Whether it is this program."""
         return self.here and self.pid == os.getpid() and not self.gone
 
     @property
     def gone(self) -> bool:
-        """Whether it has certainly ended: its process ran on this machine and is gone."""
+        """Whether the program has certainly ended, which can be known only on its own machine."""
         if not self.here:
             return False
         try:
@@ -158,7 +151,6 @@ class Lease:
 
     def __init__(self, tier: str, key: str, lock: _FileLock) -> None:
         self.namespace = owner_namespace(tier)
-        """The namespace of the claims on the cluster."""
         self._key = key
         self._lock = lock
 
@@ -166,18 +158,10 @@ class Lease:
     async def acquire(
         cls, client: ConfmanClient, leader_of: LeaderOf, nodes: Sequence[str], tier: str, folder: Path
     ) -> Lease:
-        """Claim a tier.
+        """Claim a tier. Programs with the same ``nodes`` share a lock file in ``folder``, which must exist.
 
-        Args:
-            client: to write the claim with.
-            leader_of: returns the present leader.
-            nodes: the cluster's nodes; programs with the same list of nodes use the same lock file.
-            tier: its name.
-            folder: the user's folder for the lock file; must exist.
-
-        Raises:
-            LeaseHeldError: another program uses the tier; names that program.
-            ClusterError: the cluster accepts no write, or refuses the key.
+        Raises LeaseHeldError if another program uses the tier, and ClusterError if the cluster accepts no write or
+        rejects the credentials.
         """
         me = Owner.this_program()
         cluster = blake2b("\n".join(sorted(nodes)).encode(), digest_size=8).hexdigest()
@@ -232,8 +216,10 @@ class Lease:
             await requests.do(lambda leader: client.delete_namespace(leader, self.namespace))
 
     async def release(self, client: ConfmanClient, leader_of: LeaderOf, *, within_s: float = _RELEASE_WITHIN_S) -> bool:
-        """Release the tier. False if the cluster did not accept that within a few seconds; the claim that stays there
-        then names a process that has ended, and blocks no program on this machine."""
+        """Release the tier, and return False if the cluster did not accept that in time.
+
+        The leftover claim then names an ended process, and blocks no program on this machine.
+        """
         try:
             async with asyncio.timeout(within_s):
                 await self._withdraw(client, LeaderRequests(leader_of, patience_s=_RELEASE_PATIENCE_S))
@@ -244,7 +230,6 @@ class Lease:
         return True
 
     def forget(self) -> None:
-        """Release only the lock on this machine, without a request to the cluster."""
         self._lock.release()
 
 
@@ -253,8 +238,7 @@ async def _claims(client: ConfmanClient, node: str, namespace: str) -> list[tupl
 
 
 async def owners(client: ConfmanClient, node: str, tiers: Sequence[str]) -> dict[str, Owner]:
-    """The present users of these tiers, by the tier's name: this program, running programs of this machine, and all
-    programs of other machines, since it can't be checked here whether those still run."""
+    """Return the current owner of each claimed tier. Programs on other machines are assumed to be running."""
     found: dict[str, Owner] = {}
     for tier in tiers:
         for _, owner in await _claims(client, node, owner_namespace(tier)):

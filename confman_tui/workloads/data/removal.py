@@ -29,12 +29,10 @@ from confman_tui.workloads.streams.lease_registry import revoke_registered
 PASSES = 5
 """How often a namespace is emptied again when late writes keep filling it."""
 _FEW = 2
-"""Up to this many entries are deleted one by one."""
 _MOST_AT_ONCE = 100_000
-"""Most keys collected before they are deleted."""
 _MAX_ROUNDS = 100
 _SETTLE_S = 0.2
-"""After this an emptied namespace is checked once more, for writes that were still on their way."""
+"""After this delay an emptied namespace is checked once more, for writes that were still in flight."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +42,6 @@ class UsedTier:
     tier: str
     owner: Owner
     namespaces: tuple[str, ...]
-    """Its existing namespaces."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,8 +49,7 @@ class Survey:
     """This program's data on a cluster."""
 
     others: str
-    """What the cluster holds of other programs: ``3 namespaces``, or ``12,345 keys``; empty: nothing that can be
-    seen."""
+    """Other programs' data as text, such as ``3 namespaces`` or ``12,345 keys``; empty if none is visible."""
     free: tuple[str, ...]
     """This program's namespaces without a known user, sorted by name."""
     used: tuple[UsedTier, ...]
@@ -63,24 +59,18 @@ class Survey:
 
 
 async def leftovers(client: ConfmanClient, node: str, *, claimed_elsewhere: bool = True) -> tuple[str, ...]:
-    """The free namespaces of `survey`."""
+    """Return the benchmark's namespaces that no other program uses; see `survey`."""
     return (await survey(client, node, claimed_elsewhere=claimed_elsewhere)).free
 
 
 async def survey(
     client: ConfmanClient, node: str, *, claimed_elsewhere: bool = True, other_keys: int | None = None
 ) -> Survey:
-    """Find this program's data on the cluster, and who uses it.
+    """Find the benchmark's data on the cluster, and who uses it.
 
-    Namespaces used by this process count as free. ``bench-probe`` and ``bench-registers`` count as soon as they have an
-    entry, because entries can exist without their namespace.
-
-    Args:
-        client: to ask with.
-        node: any node.
-        claimed_elsewhere: whether to include tiers claimed by a program on another machine. Whether that still runs
-            can't be checked here, so the user must decide.
-        other_keys: see `Survey`; None: count them.
+    Namespaces used by this process count as free. ``bench-probe`` and ``bench-registers`` count once they have a key,
+    because keys can exist without their namespace. With ``claimed_elsewhere``, tiers claimed from another machine count
+    as free too; only the user can tell whether that program still runs. ``other_keys`` is counted if None.
     """
     paths = {namespace.path for namespace in await client.list_namespaces(node)}
     found = {path for path in paths if is_ours(path)}
@@ -106,7 +96,7 @@ async def survey(
 
 
 async def count_other_keys(client: ConfmanClient, node: str) -> int:
-    """The number of other programs' keys that this user may see. The node walks all its keys for it."""
+    """Count other programs' keys that this user may see. The node scans all its keys for this."""
     try:
         return max(0, await client.count_entries(node) - await client.count_entries(node, BEGINNING))
     except KeyReadOnlyError:
@@ -166,7 +156,6 @@ async def remove(
 
 
 async def _others(client: ConfmanClient, node: str, doomed: Sequence[str]) -> bool:
-    """Whether other programs use tiers that are not being removed."""
     used = await owners(client, node, [tier for tier in TIERS if owner_namespace(tier) not in doomed])
     return any(not owner.is_this for owner in used.values())
 
@@ -190,18 +179,15 @@ async def _empty(client: ConfmanClient, requests: LeaderRequests, name: str, on_
 
 
 async def delete_entry(client: ConfmanClient, requests: LeaderRequests, entry: Entry) -> None:
-    """Delete one entry."""
     await requests.do(lambda leader: client.delete_entry(leader, entry.namespace, entry.key))
 
 
 async def remove_keys(
     client: ConfmanClient, leader_of: LeaderOf, namespace: str, doomed: Callable[[str], bool], stop: asyncio.Event
 ) -> None:
-    """From a namespace that others also use, delete only the entries with the given keys; stoppable.
+    """Delete the keys that ``to_delete`` selects from a shared namespace, until ``stop`` is set.
 
-    Raises:
-        ValueError: the namespace is not this program's.
-        ClusterError: the cluster accepts no more writes.
+    Raises ValueError if the namespace is not the benchmark's, and ClusterError if the cluster accepts no writes.
     """
     if not is_ours(namespace):
         raise ValueError(f"not this program's namespace: {namespace}")

@@ -16,7 +16,7 @@ _RETRY_S = 0.1
 
 
 async def removal_text(client: ConfmanClient, view: ClusterView, namespaces: Collection[str]) -> str:
-    """Return ``removed`` if that was seen on every member, or else say on which members it was seen."""
+    """Return ``removed`` if every member confirms the removal, or else say which members do."""
     membership = view.membership
     members = [(member.name, member.endpoint) for member in membership.members]
     # In a split brain, an endpoint of the other half is in no member list.
@@ -33,7 +33,7 @@ async def removal_text(client: ConfmanClient, view: ClusterView, namespaces: Col
 async def _is_gone(
     client: ConfmanClient, view: ClusterView, node: str | None, namespaces: Collection[str]
 ) -> bool | None:
-    """Give a follower a moment to apply the deletion; None if its data can't be read."""
+    """Return whether a node has applied the deletion within a moment; None if its data can't be read."""
     gone = None
     has_own_copy = node == view.leader or not client.system.facts.is_plugin  # its followers may ask the leader
     if node is not None and node in view.answering and has_own_copy:

@@ -23,11 +23,10 @@ from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.keyspace import KeySpace
 
 SMALL_AT_ONCE = 64
-"""Most small requests at one time: a leader replicates those that wait together."""
+"""A leader replicates waiting requests together, so many small requests are sent at once."""
 _SMALL_BYTES = 16 * 1024
-"""Of a request's values. Many larger requests at once would hold up the leader's heartbeats."""
+"""Counts a request's values. Many larger requests at once would delay the leader's heartbeats."""
 _FEW_EXTRA = 2
-"""Up to this many additional entries are deleted one by one."""
 _FINISH_S = 0.4
 """How long restoring a namespace may continue after a stop."""
 
@@ -40,13 +39,9 @@ async def seed(
     progress: Progress,
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
-    """Write a tier's keys, each with its `seeded_value`. Follows the leader through elections.
+    """Write a tier's keys with their `seeded_value`, and return the keys written before ``stop`` was set.
 
-    Returns:
-        The keys that were written: all, or those before ``stop`` was set.
-
-    Raises:
-        ClusterError: the cluster accepts no more writes, or refuses the API key.
+    Follows the leader through elections. Raises ClusterError if the cluster accepts no writes or rejects the API key.
     """
     requests = LeaderRequests(leader_of, stop)
     names = namespaces_of(tier)
@@ -69,11 +64,9 @@ async def fill(
     progress: Progress,
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
-    """Write ``count`` additional entries, spread evenly over these namespaces; otherwise like `seed`.
+    """Write ``count`` additional keys like `seed`, spread evenly over these namespaces.
 
-    Raises:
-        ValueError: a namespace that is not this program's.
-        ClusterError: the cluster takes nothing any more.
+    Raises ValueError for a namespace that is not the benchmark's.
     """
     if not all(is_ours(name) for name in namespaces):
         raise ValueError("not this program's namespaces")
@@ -114,7 +107,7 @@ async def seed_key_space(
 async def _write_until_stopped(
     client: ConfmanClient, requests: LeaderRequests, keys: Sequence[Key], value_bytes: int, progress: Progress
 ) -> tuple[Key, ...]:
-    """Returns the keys that were written."""
+    """Write the keys until a stop, and return those that were written."""
     written = set[Key]()
 
     def note(some: Sequence[Key]) -> None:
@@ -218,16 +211,14 @@ async def _reset_one(
 
 @dataclass(frozen=True, slots=True)
 class _Found:
-    """The content of a namespace."""
+    """The keys found in a namespace."""
 
     seeded: set[str]
-    """Keys of its seeded entries that exist."""
     extra: list[str]
-    """Keys of other entries, as many as are needed."""
+    """Other keys, only as many as are needed to choose how to reset the namespace."""
 
 
 async def _look_at(client: ConfmanClient, node: str, name: str, seeded: set[str]) -> _Found:
-    """List a namespace of any size."""
     found = _Found(set(), [])
     async with contextlib.aclosing(client.each_entry(node, name, values=False)) as entries:
         async for entry in entries:

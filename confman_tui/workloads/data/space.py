@@ -1,5 +1,8 @@
-"""What is left of a cluster's quota. A cluster that has used it up refuses everybody's writes until an operator has
-freed some, so nothing is begun that would not fit, and a run is stopped before that."""
+"""Tracks the free space in a cluster's storage quota.
+
+A full cluster refuses everybody's writes until an operator frees space. So nothing is started that would not fit, and a
+run is stopped before the quota is reached.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,7 @@ from confman_tui.systems.vitals import Vitals
 USABLE_SHARE = 0.95
 """The rest of the quota is for other clients, and for deleting our keys."""
 DEFAULT_QUOTA = 2 * 1024**3
-"""etcd's, for nodes that tell their size but not their quota."""
+"""etcd's default, assumed for nodes that report their size but not their quota."""
 ASK_WITHIN_S = 5.0
 _ENTRY_BYTES, _UNUSED_BYTES = 200, 4096
 """An entry takes room for its key and revisions, and leaves up to a page of the store unused."""
@@ -24,7 +27,7 @@ _ENTRY_BYTES, _UNUSED_BYTES = 200, 4096
 
 @dataclass(frozen=True, slots=True)
 class Space:
-    """The room on the fullest node."""
+    """The free quota on the fullest node."""
 
     left: int | None = None
     """In bytes; None: there is no limit, or it is not known."""
@@ -33,13 +36,13 @@ class Space:
     reclaimable: int = 0
     """Bytes of the file that are not in use. They count against the quota until it is defragmented."""
     assumed: bool = False
-    """Whether no node told its quota."""
+    """Whether no node reported its quota."""
     read_on: frozenset[str] = field(default=frozenset(), compare=False)
     """The endpoints whose quota was read."""
 
     @classmethod
     async def on(cls, client: ConfmanClient, nodes: Iterable[str]) -> Space:
-        """Ask these nodes, if their system has a quota. One that is slow does not hide the others."""
+        """Query the nodes' free space, if their system has a quota. A slow node does not hide the others."""
         found: dict[str, Vitals] = {}
 
         async def ask(node: str) -> None:
@@ -53,7 +56,6 @@ class Space:
 
     @classmethod
     def of(cls, nodes: Sequence[Vitals]) -> Space:
-        """The room on the fullest of these nodes."""
         nodes = [node for node in nodes if (node.quota_bytes or 0) >= 0]  # a negative quota is none
         told = min(filter(None, (node.quota_bytes for node in nodes)), default=None)
         spaces = []
@@ -67,15 +69,14 @@ class Space:
         return min(spaces, key=lambda space: space.left or 0, default=cls())
 
     def at(self, db_bytes: int) -> Space:
-        """The room now that the largest database has this size."""
+        """Return the free space when the largest database has this size."""
         return self if self.limit is None else replace(self, left=max(0, self.limit - db_bytes))
 
     def holds(self, entries: float, value_bytes: int) -> bool:
-        """Whether this many new entries fit."""
         return self.left is None or stored_bytes(entries, value_bytes) <= self.left
 
     def check(self, what: str, entries: float, value_bytes: int) -> None:
-        """Raise UsageError unless they fit; ``what`` writes them."""
+        """Raise UsageError unless the entries fit; ``what`` names their writer in the message."""
         self.check_bytes(what, stored_bytes(entries, value_bytes))
 
     def check_bytes(self, what: str, size: int) -> None:
@@ -91,5 +92,5 @@ class Space:
 
 
 def stored_bytes(entries: float, value_bytes: int) -> int:
-    """An upper estimate of what this many writes add to a node's database."""
+    """Return an upper estimate of what this many writes add to a node's database."""
     return round(entries * (value_bytes + _ENTRY_BYTES + min(value_bytes, _UNUSED_BYTES)))

@@ -27,12 +27,11 @@ RETRY_S = 0.1
 
 
 def stream_connections(watchers: int, leases: int) -> int:
-    """How many connections to one node they may occupy, including requests that hang there after a timeout."""
+    """Return how many connections to one node the streams may occupy, counting requests that hang after a timeout."""
     return watchers + 2 * CONNECTIONS if watchers or leases else 0
 
 
 async def rest(seconds: float, unless: asyncio.Event) -> None:
-    """Sleep, but only until the event is set."""
     with suppress(TimeoutError):
         async with asyncio.timeout(seconds):
             await unless.wait()
@@ -64,10 +63,9 @@ class Attempt(Generic[_T]):
     start: float
     end: float
     result: _T | None
-    """None if it failed, which the checks treat as indeterminate."""
+    """None if the call failed, which the checks treat as indeterminate."""
 
     def operation(self, kind: Kind, client: int, *, key: str = "", value: int = 0, revision: int = 0) -> Operation:
-        """Its record for the history."""
         outcome = WriteOutcome.UNKNOWN if self.result is None else WriteOutcome.ACKNOWLEDGED
         return Operation(kind, "", key, value, self.start, self.end, self.node, outcome, None, client, revision)
 
@@ -81,9 +79,9 @@ class Caller:
         self.client, self.record, self.clock = client, record, clock
         self.system = STREAMS[client.system.facts.name]
         self.members = members
-        """Those that are ready, by the latest polls; never empty."""
+        """The members that were ready at the latest polls; never empty."""
         self.error = ""
-        """The latest failure."""
+        """The message of the latest failure."""
         self.refused = False
         """Whether a request was refused in a way that a retry can't fix."""
         self._turns = asyncio.Semaphore(CONNECTIONS)
@@ -92,7 +90,7 @@ class Caller:
         against its connection limit for as long as it hangs, so they get one at a time."""
 
     def member(self, turn: int) -> str:
-        """The members in rotation."""
+        """Return the member for this turn, round-robin."""
         return self.members[turn % len(self.members)]
 
     async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> Attempt[_T]:
@@ -101,7 +99,7 @@ class Caller:
             return await self.attempt_now(await self._available(turn, timeout_s), call, timeout_s)
 
     async def attempt_now(self, node: str, call: Call[_T], timeout_s: float) -> Attempt[_T]:
-        """Try a call once, without waiting for a turn."""
+        """Try a call once, without waiting for a free connection."""
         start, result = self.clock(), None
         try:
             async with asyncio.timeout(timeout_s):

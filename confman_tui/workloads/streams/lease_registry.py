@@ -11,7 +11,7 @@ from confman_tui.systems.streams import STREAMS
 from confman_tui.workloads.streams.calls import CONNECTIONS, perform
 
 KEY = "leases"
-"""In the first namespace of the run's tier."""
+"""The registry's key, in the first namespace of the run's tier."""
 MAX_SERIALS = 999_999
 
 

@@ -14,9 +14,9 @@ from confman_tui.workloads.streams import lease_registry
 from confman_tui.workloads.streams.calls import RETRY_S, Caller, rest
 
 MAX_RENEWALS_PER_S = 300
-"""All come from one process, which needs room to catch up after an election."""
+"""All renewals come from one process, which needs headroom to catch up after an election."""
 RENEWALS_PER_TTL = 3
-"""The least, as in etcd's own client."""
+"""As in etcd's own client."""
 _USUAL_RENEWALS_PER_S = 100
 _RENEW_TIMEOUT_S = 1.0
 """A follower holds a renewal for a silent leader for 7 s, so the holder must give up and try again."""
@@ -24,7 +24,7 @@ _WRITE_TIMEOUT_S = 3.0
 
 
 class LeaseHolders:
-    """Each holder has one lease and one request at a time."""
+    """Runs a task for each lease that renews it, with one request at a time."""
 
     def __init__(self, caller: Caller, namespace: str, leases: int, ttl_s: int) -> None:
         self._caller, self._namespace, self._count, self._ttl_s = caller, namespace, leases, ttl_s
@@ -48,7 +48,7 @@ class LeaseHolders:
         await asyncio.gather(*(grant_some() for _ in range(8)))
 
     async def finish(self) -> None:
-        """Return when the fate of every lease is known."""
+        """Return when the final state of every lease is known."""
         self._finishing.set()
         await asyncio.gather(*self._holders)
 
@@ -76,7 +76,7 @@ class LeaseHolders:
         await asyncio.sleep(max(RETRY_S, self._count / MAX_RENEWALS_PER_S))
 
     async def _is_gone(self, holder: int, lease: GrantedLease, turn: int, mark: int) -> bool:
-        """Have a quorum confirm it: a new leader may deny a lease that it has not loaded yet."""
+        """Confirm with a quorum that the lease is gone: a new leader may deny a lease that it has not loaded yet."""
         caller = self._caller
         call = caller.system.check(lease, f"{self._namespace}/lease-{lease.id}")
         check = await caller.attempt(turn, call, _WRITE_TIMEOUT_S)

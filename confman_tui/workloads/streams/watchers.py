@@ -22,7 +22,6 @@ WRITERS = 24
 """Enough to keep the rate while writes hang at a failed leader, so that they don't lengthen the measured silence."""
 _PUT_TIMEOUT_S = 1.0
 _PATIENT_S = 5.0
-"""The timeout of the first and the last write."""
 _SILENT_S = 3.0
 """How long a watcher may take to deliver the last write before it is moved to another member."""
 _HOME_S = 1.0
@@ -31,7 +30,7 @@ _OPENS_PER_S = 200
 
 
 def writes_per_s(watchers: int) -> float:
-    """The rate of the watched writes. It falls with many watchers, so that events don't drown the workload."""
+    """Return the rate of the watched writes. It falls with many watchers, so that events don't drown the workload."""
     return min(20.0, max(1.0, 200 / watchers))
 
 
@@ -40,14 +39,13 @@ class _Watcher:
     number: int
     home: str
     after: int
-    """The highest revision that it has seen."""
     node: str = ""
     deadline: asyncio.Timeout | None = None
-    """Of its open watch; set only to move it."""
+    """The timeout of the open watch; set only to move the watcher to another member."""
 
 
 class Watchers:
-    """A watcher behaves like a real client: it stays with a silent member, and resumes elsewhere after an error."""
+    """Runs the watchers, which like real clients stay with a silent member, and resume elsewhere after an error."""
 
     def __init__(self, caller: Caller, client: ConfmanClient, key: str, watchers: int, consistency: str) -> None:
         """``client`` holds the watches. For blocking queries it needs a connection each and a timeout of a minute."""
@@ -75,7 +73,8 @@ class Watchers:
         self._writers = [tasks.create_task(self._write(number)) for number in range(self._writer_count)]
 
     async def finish(self) -> None:
-        """Write a last time, and return when every watcher has seen that: no earlier event can still be on its way."""
+        """Write a last time, and wait until every watcher has seen that write, so that no earlier event is in
+        transit."""
         self._finishing.set()
         await asyncio.gather(*self._writers)
         last = await self._put_until_acknowledged(FINAL)
@@ -86,7 +85,7 @@ class Watchers:
                     watcher.deadline.reschedule(0)
 
     async def _behind(self, revision: int) -> list[_Watcher]:
-        """The watchers that don't reach a revision within `_SILENT_S`."""
+        """Return the watchers that don't reach a revision within `_CATCH_UP_TIMEOUT_S`."""
         behind = self._watchers
         for _ in range(round(_SILENT_S / RETRY_S)):
             await asyncio.sleep(RETRY_S)
